@@ -412,6 +412,7 @@ sim_sources = elf_sources + files(
   'world/symptom.c',
   'world/tcp.c',
   'world/timer.c',
+  'world/trace_ends.c',
   'world/trace_hash.c',
   'world/trace_text.c',
   'world/trap.c',

@@ -1,7 +1,7 @@
 /* These are the calls with which a node reads clocks, draws values, sends messages and gives hints.
  */
 #include "sim/engine/node.h"
-#include "sim/world/network.h"
+#include "sim/world/trace_ends.h"
 #include "sim/world/trap.h"
 
 #include <inttypes.h>
@@ -102,7 +102,7 @@ static void message_trace(struct octo_at *at, bool arrives, octo_node_id other, 
                  words[0] != '\0' ? " " : "", (int)strcspn(words, "\n"), words);
     }
     if (arrives)
-        text_add_name(&line, network_name(at->world, true));
+        trace_arrival_add(at->world, &line);
     text_end(at->world, &line);
     user_text_judge(at);
 }

@@ -2,6 +2,7 @@
  * corruption, because that takes knowledge of its formats. */
 #include "sim/faults/disk_damage.h"
 #include "sim/workload/clients.h"
+#include "sim/world/trace_ends.h"
 
 /* The number of windows within which every missing kind of fault gets forced. A node that had data
  * for fewer windows may have missed some kinds. */
@@ -140,7 +141,8 @@ static void window_inject(struct octo_world *world, const struct octo_plan_line 
     const octo_time_ns length = plan_line_value(line, VALUE_FOR);
 
     plan_injected(world, line);
-    record_fault(world, (enum octo_fault)line->fault, id, 0, length);
+    record_period(world, (struct fault_period){(enum octo_fault)line->fault, id, length,
+                                               .until_ns = world->now + length});
     if (world->swarm.nearly_full && world->now >= world->budget.full_until[id])
         world->budget.capacity[id] = octo_simdisk_used(world->hosts[id].disk) / 8 * 9;
     if (line->fault == OCTO_FAULT_DISK_FULL)

@@ -9,7 +9,7 @@
  * bound, and clients do not give up meanwhile. */
 #include "sim/faults/claim.h"
 #include "sim/workload/clients.h"
-#include "sim/world/network.h"
+#include "sim/world/trace_ends.h"
 
 #define PERMANENT_PPM 200000u /* share of the runs with default settings */
 #define CLAIM_PPM     500000u /* share of the runs of a user's system that have such a kind on */
@@ -240,9 +240,10 @@ static void inject(struct octo_world *world, octo_node_id id)
     const enum octo_fault fault = world->permanent.fault;
 
     world->permanent.affected |= 1u << id;
-    record_fault(world, fault, id, 0, world->permanent.core);
+    record_period(world, (struct fault_period){fault, id, .detail = world->permanent.core});
     if (fault != OCTO_FAULT_PARTITION_STAYS && world->permanent.ragged)
-        record_fault(world, OCTO_FAULT_PARTITION_STAYS, id, 0, world->permanent.core);
+        record_period(world, (struct fault_period){OCTO_FAULT_PARTITION_STAYS, id,
+                                                   .detail = world->permanent.core});
     if (fault == OCTO_FAULT_PARTITION_STAYS || world->permanent.ragged)
         cut_ragged(world, id);
     if (fault == OCTO_FAULT_CLOCK_RUNS_AWAY)

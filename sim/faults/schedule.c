@@ -8,7 +8,7 @@
  *
  * A drawn fault is first described as a timed line of a plan, and then injected from that line. The
  * timed lines of a plan are injected by the same functions, so a recording replays exactly. */
-#include "sim/world/network.h"
+#include "sim/world/trace_ends.h"
 #include "sim/decisions/table.h"
 #include "sim/faults/schedule.h"
 #include "sim/faults/timed.h"
@@ -215,6 +215,7 @@ static void partition_end(struct octo_world *world)
     if (world->schedule.partition_active && world->schedule.partition_cut)
         links_apply(world, false);
     world->schedule.partition_active = false;
+    trace_partitions_end(world);
 }
 
 static void flap_later(struct octo_world *world, uint32_t window)
@@ -239,7 +240,8 @@ static void partition_inject(struct octo_world *world, const struct octo_plan_li
     schedule->partition_until = world->now + length;
     schedule->flap_ns = length / FLAPS + 1;
     schedule->flap_at = OCTO_NEVER;
-    record_fault(world, (enum octo_fault)line->fault, line->key.actor, 0, length);
+    record_period(world, (struct fault_period){(enum octo_fault)line->fault, line->key.actor,
+                                               length, .until_ns = schedule->partition_until});
     world_at(world, schedule->partition_until, OCTO_ITEM_SCHEDULE, schedule->window, WHAT_HEAL);
     if (line->fault == OCTO_FAULT_PARTITION_FLAPPING)
         flap_later(world, schedule->window);
@@ -476,6 +478,7 @@ void schedule_heal(struct octo_world *world, uint32_t nodes)
 {
     world->schedule.partition_active = false;
     network_heal(world);
+    trace_partitions_end(world);
     steps_heal(world, nodes);
     if (world->engine->injector != NULL) {
         world->engine->injector->heal(world, nodes);

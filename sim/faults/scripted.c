@@ -4,7 +4,7 @@
  * "The leader" is resolved when the step is due, from what the nodes declare. If there is no
  * leader, the step waits for one. Lasting effects, such as cut links, are the union over all active
  * steps, so several steps may cut the same link. */
-#include "sim/world/network.h"
+#include "sim/world/trace_ends.h"
 
 #define RESTART_NS (100 * OCTO_MS)
 
@@ -211,9 +211,16 @@ void steps_heal(struct octo_world *world, uint32_t nodes)
 /* ---- They take place ---------------------------------------------------------------------------
  */
 
-/* Applies a step to one node. The effect is either instantaneous or lasts until the step ends. */
-static void inject(struct octo_world *world, const struct octo_sim_step *step, octo_node_id id)
+static void hold(struct octo_world *world, enum octo_fault fault, uint32_t number, octo_node_id id)
 {
+    record_period(
+        world, (struct fault_period){fault, id, step_of(world, number).until, .step = number + 1});
+}
+
+/* Applies a step to one node. The effect is either instantaneous or lasts until the step ends. */
+static void inject(struct octo_world *world, uint32_t number, octo_node_id id)
+{
+    const struct octo_sim_step timed = step_of(world, number), *step = &timed;
     struct octo_host_node *host = &world->hosts[id];
 
     switch ((enum octo_sim_action)step->action) {
@@ -238,26 +245,26 @@ static void inject(struct octo_world *world, const struct octo_sim_step *step, o
         host_pause(world, id, step->until);
         return;
     case OCTO_SIM_FILL:
-        record_fault(world, OCTO_FAULT_DISK_FULL, id, 0, step->until);
+        hold(world, OCTO_FAULT_DISK_FULL, number, id);
         return;
     case OCTO_SIM_HANG:
-        record_fault(world, OCTO_FAULT_DISK_HUNG, id, 0, step->until);
+        hold(world, OCTO_FAULT_DISK_HUNG, number, id);
         return;
     case OCTO_SIM_FAIL:
-        record_fault(world, OCTO_FAULT_DISK_DEAD, id, 0, step->until);
+        hold(world, OCTO_FAULT_DISK_DEAD, number, id);
         return;
     case OCTO_SIM_SLOW:
-        record_fault(world, OCTO_FAULT_DISK_SLOW, id, 0, step->until);
+        hold(world, OCTO_FAULT_DISK_SLOW, number, id);
         return;
     case OCTO_SIM_CLOCK:
         host->clock_steps_ns += step->clock_ns;
         record_fault(world, OCTO_FAULT_CLOCK_OFFSET, id, 0, (uint64_t)step->clock_ns);
         return;
     case OCTO_SIM_CUT:
-        record_fault(world, OCTO_FAULT_PARTITION_SYMMETRIC, id, 0, step->until);
+        hold(world, OCTO_FAULT_PARTITION_SYMMETRIC, number, id);
         return;
     case OCTO_SIM_MUTE:
-        record_fault(world, OCTO_FAULT_PARTITION_ONE_WAY, id, 0, step->until);
+        hold(world, OCTO_FAULT_PARTITION_ONE_WAY, number, id);
         return;
     case OCTO_SIM_HEAL:
     case OCTO_SIM_TERMINATE: /* Only programs have these five. */
@@ -311,9 +318,11 @@ static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom,
     struct octo_steps *steps = &world->steps;
 
     steps_hold(world, number, whom, from);
+    if (from != 0)
+        trace_step_holds(world, number);
     for (octo_node_id id = 1; id <= world->options.node_count && !world->over; id++) {
         if ((whom >> id & 1) != 0)
-            inject(world, step, id);
+            inject(world, number, id);
     }
     if (step->until == 0)
         steps->left--;

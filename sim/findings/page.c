@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 constexpr uint32_t LIKENESSES_MAX = 8;
+constexpr size_t SHOWN_BYTES_MAX = 64 << 10; /* of a plan or a report */
 constexpr size_t NEIGHBOURS_MAX = 256; /* A section looks at so many, so a long list stays fast. */
 
 static const char style[] =
@@ -26,7 +27,18 @@ static const char style[] =
     "section{margin:1.5rem 0;padding:1rem 1.25rem;border:1px solid var(--line);border-radius:8px}"
     "pre{margin:.5rem 0;padding:.6rem;background:#8881;border-radius:6px;overflow-x:auto;"
     "font:.82rem/1.5 ui-monospace,Menlo,Consolas,monospace}"
-    "pre.lead{white-space:pre-wrap;overflow-wrap:anywhere}summary{cursor:pointer}";
+    "pre.lead{white-space:pre-wrap;overflow-wrap:anywhere}summary{cursor:pointer}"
+    "summary small{overflow-wrap:anywhere}"
+    /* On a phone, each row of the table is a block. */
+    "@media(max-width:44rem){body{margin:1rem auto;padding:0 .6rem}h1{font-size:1.4rem}"
+    "section{padding:.7rem}pre{white-space:pre-wrap;overflow-wrap:anywhere}"
+    "th{display:none}table,tbody{display:block}"
+    "tr{display:grid;grid-template-columns:2rem 1fr;gap:0 .3rem}"
+    "tr+tr{padding:.5rem 0;border-bottom:1px solid var(--line)}"
+    "td{padding:0;border:0;grid-column:2}td:first-child{grid-column:1}.short{white-space:normal}"
+    "td:nth-child(n+3):not(:empty)::before{color:var(--soft)}"
+    "td:nth-child(3):not(:empty)::before{content:'It needs '}"
+    "td:nth-child(4)::before{content:'Its plan: '}td:nth-child(5)::before{content:'Runs: '}}";
 
 static void element_write(FILE *out, const char *before, const char *text, const char *after)
 {
@@ -37,11 +49,11 @@ static void element_write(FILE *out, const char *before, const char *text, const
     fputs(after, out);
 }
 
-static void row_write(const struct defect_list *list, const struct defect *defect, FILE *out)
+static void row_write(const struct findings *findings, const struct defect *defect, FILE *out)
 {
     struct defect_words words;
 
-    defect_words(list, defect, &words);
+    defect_words(&findings->list, defect, &words);
     fprintf(out, "<tr><td class=short>%" PRIu64 "<td><a href=\"#defect-%" PRIu64 "\">",
             defect->number, defect->number);
     markup_write(out, words.title);
@@ -94,17 +106,36 @@ static void likenesses_write(const struct defect_list *list, const struct defect
     fputs(count > 0 ? ".\n" : "\n", out);
 }
 
-/* The user may have given the folder any name. */
-static void link_write(const char *before, const struct defect *defect, const char *file,
-                       const char *text, FILE *out)
+/* A browser would download a report or a plan, so the page has their text. */
+static void file_write(const struct findings *findings, const struct defect *defect,
+                       const char *name, const char *label, FILE *out)
 {
-    fprintf(out, "%s<a href=\"", before);
-    markup_path(out, defect->folder);
-    fprintf(out, "/%s\">%s</a>", file, text);
+    char path[PATH_MAX];
+    char *const text = folder_read(folder_path(&findings->folder, defect, name, path));
+
+    if (text == nullptr)
+        return;
+    char *stamp = strstr(text, STAMP_WORDS);
+    while (stamp != nullptr && stamp > text && stamp[-1] != '\n')
+        stamp--;
+    if (stamp != nullptr) { /* The user may have written below it. */
+        const char *const rest = strchrnul(stamp, '\n');
+        memmove(stamp, rest, strlen(rest) + 1);
+    }
+    const bool is_long = strlen(text) > SHOWN_BYTES_MAX;
+    if (is_long)
+        text[SHOWN_BYTES_MAX] = '\0';
+    fprintf(out, "<details><summary>%s <small class=soft>", label);
+    markup_write(out, defect->folder);
+    fprintf(out, "/%s</small></summary>", name);
+    element_write(out, "<pre class=lead>", text, "</pre>");
+    fputs(is_long ? "<p>The file has the rest.</details>\n" : "</details>\n", out);
+    free(text);
 }
 
-static void section_write(const struct defect_list *list, const struct defect *defect, FILE *out)
+static void section_write(const struct findings *findings, const struct defect *defect, FILE *out)
 {
+    const struct defect_list *const list = &findings->list;
     struct defect_words words;
 
     defect_words(list, defect, &words);
@@ -119,22 +150,25 @@ static void section_write(const struct defect_list *list, const struct defect *d
     story_write(defect, ~(uint32_t)STORY_STEPS, "<pre class=lead>", "</pre>", out);
     story_write(defect, STORY_STEPS, "<details><summary>Steps</summary><pre>", "</pre></details>",
                 out);
-    link_write("<p>", defect, DEFECT_REPORT, "Bug report", out);
+    file_write(findings, defect, DEFECT_REPORT, "Bug report", out);
     if (defect->has_plan)
-        link_write(" &middot; ", defect, DEFECT_PLAN, "Plan", out);
-    if (defect->has_story || defect->stage != DEFECT_WAITING)
-        link_write(" &middot; ", defect, DEFECT_DIAGRAM, "Diagram and logs", out);
+        file_write(findings, defect, DEFECT_PLAN, "Plan", out);
+    if (defect->has_story || defect->stage != DEFECT_WAITING) {
+        fputs("<p><a href=\"", out);
+        markup_path(out, defect->folder); /* The user may have given it any name. */
+        fputs("/" DEFECT_DIAGRAM "\">Diagram and logs</a>", out);
+    }
     fputs("</section>\n", out);
 }
 
-static void defects_write(const struct defect_list *list, bool new_first,
-                          void (*write)(const struct defect_list *, const struct defect *, FILE *),
+static void defects_write(const struct findings *findings, bool new_first,
+                          void (*write)(const struct findings *, const struct defect *, FILE *),
                           FILE *out)
 {
-    const struct defect **const ranked = list_ranked(list, new_first);
+    const struct defect **const ranked = list_ranked(&findings->list, new_first);
 
     for (size_t i = 0; ranked[i] != nullptr; i++)
-        write(list, ranked[i], out);
+        write(findings, ranked[i], out);
     free(ranked);
 }
 
@@ -156,10 +190,14 @@ void page_write(const struct findings *findings, FILE *out)
     fputs("</h1>\n", out);
     if (list->count > 0 && !list->defects[0]->is_foreign) {
         fputs("<table><tr><th><th>Defect<th>It needs<th>Its plan<th>Runs\n", out);
-        defects_write(list, true, row_write, out);
-        fputs("</table>\n", out);
+        defects_write(findings, true, row_write, out);
+        fputs("</table>\n<p class=soft>A plan repeats its failure exactly. &ldquo;Fails 7 of "
+              "10&rdquo; means that its faults also caused the failure under 7 of 10 other "
+              "schedules, which vary the timing. &ldquo;Runs&rdquo; counts the runs of the search "
+              "that failed this way.</p>\n",
+              out);
     }
-    defects_write(list, false, section_write, out);
+    defects_write(findings, false, section_write, out);
     element_write(out, "<section><h2>What the latest search covered</h2><pre>", summary,
                   "</pre></section>\n");
     free(summary);

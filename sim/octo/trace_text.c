@@ -1,7 +1,7 @@
 /* This writes the events, effects and state of kernels as trace text (docs/traces.md). */
 #include "sim/machine/guard.h"
 #include "sim/octo/replicas.h"
-#include "sim/world/network.h"
+#include "sim/world/trace_ends.h"
 
 #include <inttypes.h>
 
@@ -119,10 +119,11 @@ static void line_event(const struct octo_world *world, octo_node_id id,
         if (octo_message_peek(event->message.bytes, event->message.size, &name))
             text_add(&line, "n%u ", octo_oracles_node(replicas_of(world)->oracles, name.from));
         add_message(world, &line, event->message.bytes, event->message.size);
-        text_add_name(&line, network_name(world, true));
+        trace_arrival_add(world, &line);
         break;
     }
     case OCTO_EVENT_DISK:
+        trace_disk_shown(world);
         text_begin(world, id, "disk", &line);
         text_add(&line, "#%-5" PRIu64 " %s", event->disk.id, octo_err_text(event->disk.result));
         if (event->disk.length != 0)
@@ -250,9 +251,14 @@ static void line_effect(const struct octo_world *world, octo_node_id id,
 void text_event(struct octo_world *world, octo_node_id id, const struct octo_event *event,
                 const struct octo_effects *effects)
 {
+    uint32_t sends = 0;
+
     line_event(world, id, event);
-    for (uint32_t i = 0; i < effects->count; i++)
+    for (uint32_t i = 0; i < effects->count; i++) {
         line_effect(world, id, &effects->items[i]);
+        sends += effects->items[i].kind == OCTO_EFFECT_SEND && effects->items[i].send.to != 0;
+    }
+    trace_sends_listed(world, sends);
 }
 
 /* ---- The state of a node --------------------------------------------------------------------- */

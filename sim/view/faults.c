@@ -1,6 +1,8 @@
 /* Lasting faults, shown as bands: partitions with the links that they cut, pauses, disks that are
- * full, slow or hung, and permanent faults. A trace says when they begin and usually how long they
- * last. A link is known to be restored when a message gets through. */
+ * full, slow or hung, and permanent faults. A trace says when they begin and end.
+ *
+ * The traces of earlier releases usually say how long they are meant to last. There, a link is
+ * known to be restored when a message gets through. */
 #include "sim/view/model.h"
 
 #include <string.h>
@@ -109,7 +111,7 @@ static void watch(struct view *view, uint32_t band)
 static bool partition(struct view *view, struct text kind, const struct parts *parts, uint32_t line)
 {
     struct text list;
-    if (!view->of_programs && view->partition != VIEW_NONE &&
+    if (!view->is_exact && !view->of_programs && view->partition != VIEW_NONE &&
         band_at(view, view->partition)->to > parts->time)
         band_at(view, view->partition)->to = parts->time; /* only one is active at a time */
     const double length = (double)text_detail(parts->detail) / 1000;
@@ -152,7 +154,7 @@ void faults_held(struct view *view, const struct parts *parts)
     (void)text_number(parts->detail, "from", &view->holds.from);
     view->holds.left = view->holds.nodes;
     view->holds.time = parts->time;
-    for (uint32_t i = 0; i < view->bands.count; i++) {
+    for (uint32_t i = 0; i < view->bands.count && !view->is_exact; i++) {
         struct band_row *const band = band_at(view, i);
         if (band->step != 0 && band->to == 0 && (active >> (band->step - 1) % 64 & 1) == 0)
             band->to = parts->time;
@@ -186,7 +188,7 @@ static bool is_one_of(struct text word, const char *const *names)
     return false;
 }
 
-bool faults_affected(struct view *view, const struct parts *parts, uint32_t line)
+static bool fault_take(struct view *view, const struct parts *parts, uint32_t line)
 {
     static const char *const lasting[] = {"disk-full", "disk-slow", NULL};
     static const char *const staying[] = {"node-deaf",       "node-mute",       "node-alone",
@@ -232,6 +234,17 @@ bool faults_affected(struct view *view, const struct parts *parts, uint32_t line
     return mark_add(view, name, parts->node, parts->time, line);
 }
 
+bool faults_affected(struct view *view, const struct parts *parts, uint32_t line)
+{
+    const uint32_t band = view->bands.count;
+
+    if (!fault_take(view, parts, line))
+        return false;
+    if (band < view->bands.count)
+        band_at(view, view->bands.count - 1)->detail = text_detail(parts->detail);
+    return true;
+}
+
 /* ---- What shows ------------------------------------------------------------------------------ */
 
 void faults_heard(struct view *view, uint8_t from, uint8_t to, double sent)
@@ -262,7 +275,7 @@ void faults_calm(struct view *view, double time)
 {
     for (uint32_t i = 0; i < view->bands.count; i++) {
         struct band_row *const band = band_at(view, i);
-        if (band->to == 0 || band->to > time)
+        if (!band->ended && (band->to == 0 || band->to > time))
             band->to = time > band->from ? time : band->from;
     }
 }
@@ -282,7 +295,19 @@ static bool waited(struct view *view, uint8_t id, double from, double to, uint32
         return true;
     }
     node->waits = band_add(view, waits, id, from, to, line);
-    return node->waits != VIEW_NONE;
+    if (node->waits == VIEW_NONE)
+        return false;
+    band_at(view, node->waits)->ended = true;
+    return true;
+}
+
+static bool operation_end(struct view *view, uint8_t id, struct pending *pending, double time)
+{
+    const double since = view_line_at(view, pending->line)->time;
+    const bool is_shown = !pending->ended && time - since >= DISK_WAITS_US;
+
+    pending->ended = true;
+    return !is_shown || waited(view, id, since, time, pending->line);
 }
 
 bool faults_disk(struct view *view, const struct parts *parts, uint32_t line)
@@ -297,38 +322,91 @@ bool faults_disk(struct view *view, const struct parts *parts, uint32_t line)
     if (id == 0)
         return true; /* no operation has that number */
     if (parts->what == WHAT_DISK_DO) {
-        *pending = (struct pending){id, line};
+        *pending = (struct pending){id, .line = line};
         return true;
     }
     if (pending->id != id)
         return true;
-    const double since = view_line_at(view, pending->line)->time;
     view_line_at(view, line)->cause = pending->line;
     pending->id = 0;
-    return parts->time - since < DISK_WAITS_US ||
-           waited(view, parts->node, since, parts->time, view_line_at(view, line)->cause);
+    return operation_end(view, parts->node, pending, parts->time);
+}
+
+/* Ends the operations that a node has submitted up to an event. */
+static bool operations_end(struct view *view, uint8_t id, uint64_t event, double time)
+{
+    struct pending *oldest = NULL;
+    for (uint32_t i = 0; i < PENDING; i++) {
+        struct pending *const pending = &view->nodes[id].pending[i];
+        if (pending->id == 0 || view_line_at(view, pending->line)->event > event)
+            continue;
+        if (!pending->ended && (oldest == NULL || pending->line < oldest->line))
+            oldest = pending;
+        pending->id = 0;
+    }
+    return oldest == NULL || operation_end(view, id, oldest, time);
 }
 
 bool faults_down(struct view *view, uint8_t id, double time)
 {
-    double since = time - DISK_WAITS_US;
-    uint32_t oldest = VIEW_NONE;
-    for (uint32_t i = 0; i < PENDING; i++) {
-        struct pending *const pending = &view->nodes[id].pending[i];
-        if (pending->id != 0 && view_line_at(view, pending->line)->time < since) {
-            since = view_line_at(view, pending->line)->time;
-            oldest = pending->line;
-        }
-        pending->id = 0;
+    return operations_end(view, id, UINT64_MAX, time);
+}
+
+static bool io_ended(struct view *view, const struct parts *parts, uint8_t id, uint32_t line)
+{
+    uint64_t number = 0;
+
+    if (text_number(parts->detail, "up-to", &number))
+        return operations_end(view, id, number, parts->time);
+    (void)text_number(parts->detail, "operation", &number);
+    struct pending *const pending = &view->nodes[id].pending[number % PENDING];
+    if (number == 0 || pending->id != number)
+        return true;
+    view_line_at(view, line)->cause = pending->line;
+    return operation_end(view, id, pending, parts->time);
+}
+
+/* ---- The lines `ends` and `resumes` ---------------------------------------------------------- */
+
+bool faults_ended(struct view *view, const struct parts *parts, uint32_t line)
+{
+    struct text words = parts->detail;
+    const struct text kind = text_word(&words);
+    const uint8_t id = text_node(text_word(&words));
+    const bool resumes = text_is(parts->word, "resumes");
+    uint64_t began_ns = 0;
+
+    if (text_is(kind, "io"))
+        return id == 0 || io_ended(view, parts, id, line);
+    (void)text_number(parts->detail, "began-ns", &began_ns);
+    const uint64_t began_us = began_ns / 1000;
+    const double began = (double)began_us + (double)(began_ns % 1000) / 1000; /* as a line has it */
+    for (uint32_t i = view->bands.count; i-- > 0;) {
+        const struct band_row band = *band_at(view, i);
+        const struct line_row *const fault = view_line_at(view, band.line);
+        if (band.ended != resumes || fault->time != began || fault->node != id ||
+            band.detail != text_detail(parts->detail) ||
+            !text_is(kind, view->fault_words.text[band.kind]))
+            continue;
+        view_line_at(view, line)->cause = band.line;
+        if (resumes && band_add(view, kind, band.node, parts->time, 0, band.line) == VIEW_NONE)
+            return false;
+        struct band_row *const changed = band_at(view, resumes ? view->bands.count - 1 : i);
+        changed->detail = band.detail;
+        changed->to = parts->time;
+        changed->ended = !resumes;
+        break;
     }
-    return oldest == VIEW_NONE || waited(view, id, since, time, oldest);
+    return true;
 }
 
 /* ---- The end --------------------------------------------------------------------------------- */
 
-bool faults_end(struct view *view)
+bool faults_end(struct view *view, double time)
 {
     for (uint32_t i = 0; i < view->bands.count; i++) {
+        if (view->is_exact && !band_at(view, i)->ended)
+            band_at(view, i)->to = time;
         for (uint8_t a = 0; a < VIEW_NODES; a++) {
             for (uint8_t b = 0; b < VIEW_NODES; b++) {
                 if (!cuts(band_at(view, i), a, b) || a > view->node_count || b > view->node_count)

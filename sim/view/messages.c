@@ -1,7 +1,8 @@
-/* Matches each arrival of a message with its send. For each arrival and each message fault, a trace
- * names the sending event and the message's number within that event ("sent=804.2"). Older traces
- * and runs over a real transport do not. There, the match is the oldest message with the same text
- * between the same nodes that has not arrived yet. */
+/* Matches each arrival of a message with its send. For each arrival, drop and fault of a message, a
+ * trace names the sending event and the message's number within that event ("sent=804.2").
+ *
+ * The traces of earlier releases have no drops, and lack some names. There, the match is the oldest
+ * message with the same text between the same nodes that has not arrived yet. */
 #include "sim/view/model.h"
 #include "sim/base/arrays.h"
 
@@ -64,7 +65,9 @@ bool messages_sent(struct view *view, const struct parts *parts, uint32_t line)
     uint64_t term = parts->term, entries = 0;
     (void)text_number(words, "term", &term);
     (void)text_number(words, "entry_count", &entries);
-    uint32_t *const newest = map_at(&view->by_words, words_hash(parts->node, to, words));
+    uint32_t unused = VIEW_NONE;
+    uint32_t *const newest =
+        view->is_exact ? &unused : map_at(&view->by_words, words_hash(parts->node, to, words));
     struct message_row *const row = table_add(&view->messages);
     if (newest == NULL || row == NULL)
         return false;
@@ -151,7 +154,10 @@ static bool arrive_again(struct view *view, uint32_t row, const struct parts *pa
     if (copy == NULL)
         return false;
     *copy = *message_at(view, row);
-    copy->delivery = DELIVERY_DUPLICATE;
+    /* A segment of a program's connection may arrive in pieces, but never twice. */
+    const bool is_piece = view->is_exact && view->of_programs &&
+                          strcmp(view->message_words.text[copy->kind], "data") == 0;
+    copy->delivery = is_piece ? DELIVERY_ARRIVED : DELIVERY_DUPLICATE;
     copy->arrived = parts->time;
     copy->arrived_line = line;
     return true;
@@ -164,15 +170,17 @@ bool messages_arrived(struct view *view, const struct parts *parts, uint32_t lin
     uint32_t number;
     const uint8_t from = other_node(parts, &words);
     const uint32_t row = name_of(words, &event, &number) ? find_by_name(view, event, number)
-                         : from == 0                     ? VIEW_NONE
-                                     : find_by_words(view, from, parts->node, words);
+                         : from == 0 || view->is_exact
+                             ? VIEW_NONE
+                             : find_by_words(view, from, parts->node, words);
     if (row == VIEW_NONE)
         return true;
     struct message_row *const message = message_at(view, row);
     if (message->to != parts->node)
         return true;
     view_line_at(view, line)->cause = message->sent_line;
-    if (!view->of_programs) /* Their connections deliver what was sent during a partition. */
+    /* The connections of programs deliver what was sent during a partition. */
+    if (!view->is_exact && !view->of_programs)
         faults_heard(view, message->from, message->to, message->sent);
     if (message->arrived_line != VIEW_NONE)
         return arrive_again(view, row, parts, line);
@@ -210,6 +218,7 @@ bool messages_affected(struct view *view, const struct parts *parts, uint32_t li
     const struct text fault = text_word(&words);
     const uint8_t to = text_node(text_word(&words));
     const uint32_t row = name_of(words, &event, &number) ? find_by_name(view, event, number)
+                         : view->is_exact                ? VIEW_NONE
                                                          : find_affected(view, parts->node, to);
     if (parts->node == 0 || to == 0 || row == VIEW_NONE)
         return true;
@@ -220,6 +229,25 @@ bool messages_affected(struct view *view, const struct parts *parts, uint32_t li
     else if (text_is(fault, "message-delayed"))
         message->delivery = DELIVERY_LATE;
     return true;
+}
+
+void messages_dropped(struct view *view, const struct parts *parts, uint32_t line)
+{
+    struct text words = parts->detail;
+    uint64_t event;
+    uint32_t number;
+    const struct text reason = text_word(&words);
+    const uint32_t row =
+        name_of(words, &event, &number) ? find_by_name(view, event, number) : VIEW_NONE;
+    if (row == VIEW_NONE)
+        return;
+    struct message_row *const message = message_at(view, row);
+    view_line_at(view, line)->cause = message->sent_line;
+    if (message->arrived_line == VIEW_NONE) /* Otherwise this was a copy. */
+        message->delivery = text_is(reason, "unsent")      ? DELIVERY_UNSENT
+                            : text_is(reason, "cut-off")   ? DELIVERY_CUT_OFF
+                            : text_is(reason, "node-down") ? DELIVERY_NODE_DOWN
+                                                           : DELIVERY_LOST;
 }
 
 /* ---- The end --------------------------------------------------------------------------------- */
@@ -272,6 +300,9 @@ bool messages_end(struct view *view)
         message->arrived = message->sent + view->usual;
         if (message->delivery == DELIVERY_LOST)
             message->arrived = message->sent + view->usual / 2;
+        else if (view->is_exact)
+            message->delivery =
+                message->delivery == DELIVERY_LATE ? DELIVERY_IN_FLIGHT : message->delivery;
         else if (faults_cut(view, message))
             message->delivery = DELIVERY_CUT_OFF;
         else if (message->arrived >= last)

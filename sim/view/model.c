@@ -108,14 +108,30 @@ static bool state_take(struct view *view, const struct parts *parts, uint32_t li
         return true;
     if (parts->node > view->node_count)
         view->node_count = parts->node;
-    if (parts->what == WHAT_FAULT)
-        return node->state != VIEW_NONE || state_set(view, parts->node, '-', 0, parts->time, line);
+    if (node->state == VIEW_NONE && parts->time > 0 && view->is_exact &&
+        !state_set(view, parts->node, 'O', 0, 0, line))
+        return false;
+    if (parts->what == WHAT_FAULT || (parts->role == '-' && !node->has_run && view->of_programs))
+        return node->state != VIEW_NONE ||
+               state_set(view, parts->node, parts->role == '-' && view->of_programs ? 'O' : '-', 0,
+                         parts->time, line);
+    node->has_run = true;
     const struct state_row *const before =
         node->state == VIEW_NONE ? NULL : (struct state_row *)view->states.rows + node->state;
-    const bool led = before != NULL && before->role == 'L';
+    const bool led = before != NULL && before->role == 'L' && before->term == (double)parts->term;
     if (!state_set(view, parts->node, parts->role, parts->term, parts->time, line))
         return false;
-    return parts->role != 'L' || led || mark_add(view, "elected", parts->node, parts->time, line);
+    if (parts->role != 'L' || led)
+        return true;
+    /* Programs have one leader, but the former one may have no line for a while. */
+    for (uint8_t id = 1; id < VIEW_NODES && view->of_programs; id++) {
+        const uint32_t row = view->nodes[id].state;
+        if (id != parts->node && row != VIEW_NONE &&
+            ((struct state_row *)view->states.rows)[row].role == 'L' &&
+            !state_set(view, id, 'F', 0, parts->time, line))
+            return false;
+    }
+    return mark_add(view, "elected", parts->node, parts->time, line);
 }
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
@@ -248,6 +264,7 @@ static bool server_mark(struct view *view, const struct parts *parts, uint32_t l
 {
     const char *const quote = memchr(parts->detail.at, '"', parts->detail.size);
     char name[WORD_BYTES];
+    uint64_t nodes;
 
     if (parts->node != 0 && text_is(parts->word, "exit")) {
         view->nodes[parts->node].crash = line;
@@ -259,6 +276,8 @@ static bool server_mark(struct view *view, const struct parts *parts, uint32_t l
     if (text_is(parts->word, "implied") && view->marks.count > 0 &&
         ((struct mark_row *)view->marks.rows)[view->marks.count - 1].line + 1 == line)
         view->marks.count--;
+    if (text_is(parts->word, "programs") && text_number(parts->detail, "nodes", &nodes))
+        view->planned_nodes = nodes < VIEW_NODES ? (uint32_t)nodes : 0;
     if (text_is(parts->word, "holds"))
         faults_held(view, parts);
     view->of_programs |= text_is(parts->word, "programs");
@@ -276,6 +295,25 @@ static bool server_mark(struct view *view, const struct parts *parts, uint32_t l
 static void text_keep(struct text text, char *out, size_t bytes)
 {
     (void)snprintf(out, bytes, "%.*s", (int)text.size, text.at);
+}
+
+/* These lines tell the outcome of earlier ones, and are no events. */
+static bool is_aside(const struct parts *parts)
+{
+    return parts->what == WHAT_OTHER && parts->node == 0 &&
+           (text_is(parts->word, "dropped") || text_is(parts->word, "ends") ||
+            text_is(parts->word, "resumes") || text_is(parts->word, "format"));
+}
+
+static bool aside_take(struct view *view, const struct parts *parts, uint32_t line)
+{
+    if (text_is(parts->word, "format"))
+        view->is_exact = true;
+    else if (text_is(parts->word, "dropped"))
+        messages_dropped(view, parts, line);
+    else
+        return faults_ended(view, parts, line);
+    return true;
 }
 
 static bool deal(struct view *view, const struct parts *parts, uint32_t line)
@@ -305,7 +343,8 @@ static bool deal(struct view *view, const struct parts *parts, uint32_t line)
     case WHAT_NOTE:
         return mark_add(view, "note", 0, parts->time, line);
     case WHAT_CALM:
-        faults_calm(view, parts->time);
+        if (!view->is_exact)
+            faults_calm(view, parts->time);
         return true;
     case WHAT_RUN:
         text_keep(parts->detail, view->run, sizeof view->run);
@@ -322,6 +361,8 @@ static bool deal(struct view *view, const struct parts *parts, uint32_t line)
     case WHAT_OTHER_DONE:
         view->needs_losses |= text_is(parts->word, "needed");
         view->is_minimized |= text_is(parts->word, "minimized");
+        if (text_is(parts->word, "counts"))
+            text_keep(parts->detail, view->counts, sizeof view->counts);
         if (text_is(parts->word, "routine"))
             text_keep(parts->detail, view->routine_kinds, sizeof view->routine_kinds);
         return (text_is(parts->word, "noreturn") ? no_return_take : server_mark)(view, parts, line);
@@ -366,6 +407,8 @@ static bool take(struct view *view, struct text text)
     if (!known)
         return true;
     view->known = true;
+    if (is_aside(&parts))
+        return aside_take(view, &parts, line);
     if (!effect && parts.what != WHAT_FAULT) {
         view->event_line = line;
         view->send_line = VIEW_NONE;
@@ -383,12 +426,18 @@ bool view_line(struct view *view, const char *text, size_t size)
 
 /* ---- The end --------------------------------------------------------------------------------- */
 
-static void states_end(struct view *view, double time)
+static bool states_end(struct view *view, double time)
 {
-    for (uint32_t id = 1; id < VIEW_NODES; id++) {
+    if (view->is_exact && view->planned_nodes > view->node_count)
+        view->node_count = view->planned_nodes;
+    for (uint8_t id = 1; id < VIEW_NODES; id++) {
+        if (view->is_exact && id <= view->node_count && view->nodes[id].state == VIEW_NONE &&
+            !state_set(view, id, 'O', 0, 0, 0))
+            return false;
         if (view->nodes[id].state != VIEW_NONE)
             ((struct state_row *)view->states.rows)[view->nodes[id].state].to = time;
     }
+    return true;
 }
 
 /* Marks the violation at the node that handled the event. A step that was aborted has no line for
@@ -424,9 +473,9 @@ bool view_end(struct view *view)
     for (uint8_t id = 1; id < VIEW_NODES; id++)
         view->failed |= !faults_down(view, id, time);
     faults_calm(view, time);
-    states_end(view, time);
+    view->failed |= !states_end(view, time);
     clients_end(view);
-    view->failed |= !messages_end(view) || !faults_end(view);
+    view->failed |= !messages_end(view) || !faults_end(view, time);
     if (view->verdict_line != VIEW_NONE && view->verdict_event != 0)
         view->failed |= !mark_verdict(view);
     return !view->failed;

@@ -131,15 +131,16 @@ struct line_row {
 };
 
 /* The outcome of a message. */
-#define VIEW_DELIVERIES(F)                      \
-    F(ARRIVED, "arrived")                       \
-    F(LATE, "late")                             \
-    F(DUPLICATE, "duplicate") /* once more */   \
-    F(DAMAGED, "damaged")     /* and refused */ \
-    F(LOST, "lost")                             \
-    F(CUT_OFF, "cut off") /* by a partition */  \
-    F(NODE_DOWN, "node down")                   \
-    F(IN_FLIGHT, "on its way") /* when the trace ends */
+#define VIEW_DELIVERIES(F)                               \
+    F(ARRIVED, "arrived")                                \
+    F(LATE, "late")                                      \
+    F(DUPLICATE, "duplicate") /* once more */            \
+    F(DAMAGED, "damaged")     /* and refused */          \
+    F(LOST, "lost")                                      \
+    F(CUT_OFF, "cut off") /* by a partition */           \
+    F(NODE_DOWN, "node down")                            \
+    F(IN_FLIGHT, "on its way") /* when the trace ends */ \
+    F(UNSENT, "never sent")
 
 enum delivery {
 #define VIEW_DELIVERY_ENUM(name, text) DELIVERY_##name,
@@ -170,7 +171,9 @@ struct band_row {
     uint32_t line;
     uint16_t cuts[VIEW_NODES]; /* bit b of cuts[a]: b cannot receive from a */
     uint8_t kind, node;
-    uint8_t step; /* of a scenario of programs, from 1; 0: none holds it */
+    uint8_t step;    /* of a scenario, from 1; 0: none holds it */
+    bool ended;      /* The trace has said so. */
+    uint64_t detail; /* of its fault */
 };
 
 struct link_row {
@@ -236,6 +239,7 @@ struct output_row {
 struct pending {
     uint64_t id;
     uint32_t line; /* the line that submitted it */
+    bool ended;    /* It has completed, but no step has shown that yet. */
 };
 
 struct node {
@@ -244,6 +248,7 @@ struct node {
     uint32_t waits; /* the last band of its disk; VIEW_NONE: none */
     uint64_t term;  /* the term on its disk; `vote` is the vote there */
     uint8_t vote;
+    bool has_run;
     struct pending pending[PENDING];
 };
 
@@ -283,6 +288,7 @@ struct view {
     struct map by_operation; /* keyed by client and sequence number */
     struct node nodes[VIEW_NODES];
     uint32_t node_count;
+    uint32_t planned_nodes; /* of programs, including spares that never get a line */
     uint32_t event_line; /* line of the event whose effects follow */
     uint32_t send_line;  /* the first send of the event, as a row of messages */
     uint32_t partition;  /* band of the last partition; VIEW_NONE: none */
@@ -306,6 +312,10 @@ struct view {
     bool needs_losses; /* See view_losses_are_needed. */
     bool is_minimized; /* See view_is_minimized. */
     bool of_test;      /* The only node runs an existing test, whose user knows no nodes. */
+    /* The trace has the line `format`, so it names messages and tells the ends of everything. For
+     * the traces of earlier releases, the view infers these. */
+    bool is_exact;
+    char counts[128]; /* the text of the `counts` line, if there is one */
     bool untimed;
     bool failed, ended;
 };
@@ -316,16 +326,18 @@ struct line_row *view_line_at(const struct view *view, uint32_t line);
 bool messages_sent(struct view *view, const struct parts *parts, uint32_t line);
 bool messages_arrived(struct view *view, const struct parts *parts, uint32_t line);
 bool messages_affected(struct view *view, const struct parts *parts, uint32_t line);
+void messages_dropped(struct view *view, const struct parts *parts, uint32_t line);
 bool messages_end(struct view *view);
 
 bool faults_affected(struct view *view, const struct parts *parts, uint32_t line);
 void faults_held(struct view *view, const struct parts *parts);              /* the line `holds` */
 void faults_heard(struct view *view, uint8_t from, uint8_t to, double sent); /* the link is up */
 bool faults_disk(struct view *view, const struct parts *parts, uint32_t line);
+bool faults_ended(struct view *view, const struct parts *parts, uint32_t line); /* or resumed */
 bool faults_down(struct view *view, uint8_t id, double time);
 bool faults_cut(const struct view *view, const struct message_row *message);
 void faults_calm(struct view *view, double time);
-bool faults_end(struct view *view);
+bool faults_end(struct view *view, double time);
 
 bool clients_asked(struct view *view, const struct parts *parts, uint32_t line);
 bool clients_answered(struct view *view, const struct parts *parts, uint32_t line);

@@ -307,6 +307,20 @@ static void fault_names_write(struct octo_json *header)
     octo_json_close(&object);
 }
 
+/* These are the counts of the summary that octo-sim prints. */
+static void counts_write(struct octo_json *header, const struct view *view)
+{
+    static const char *const names[] = {"acknowledged", "failed", "unknown", "elections"};
+    struct octo_json object = octo_json_open(header, "counts");
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        uint64_t count = 0;
+        (void)text_number((struct text){view->counts, strlen(view->counts)}, names[i], &count);
+        octo_json_number(&object, names[i], count);
+    }
+    octo_json_close(&object);
+}
+
 static void header_write(FILE *out, const struct view *view, struct story *story,
                          const struct view_about *about)
 {
@@ -319,6 +333,8 @@ static void header_write(FILE *out, const struct view *view, struct story *story
     octo_json_text(&header, "command", view->run);
     verdict_write(&header, view);
     story_write(&header, story);
+    if (view->counts[0] != '\0')
+        counts_write(&header, view);
     octo_json_number(&header, "nodes", view->node_count);
     octo_json_bool(&header, "untimed", view->untimed);
     octo_json_bool(&header, "history", view->is_history);

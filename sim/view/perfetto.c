@@ -58,6 +58,8 @@ static const char *role_text(uint8_t role)
         return "leader";
     case 'H':
         return "halted";
+    case 'O':
+        return "off";
     default:
         return "down";
     }

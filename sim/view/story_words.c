@@ -140,6 +140,8 @@ static void departure(struct writer *out)
         put(out, "; the link is down");
     else if (out->step->outcome == DELIVERY_NODE_DOWN)
         put(out, "; the receiver is down");
+    else if (out->step->outcome == DELIVERY_UNSENT)
+        put(out, "; the message never leaves");
     if (story_falls_silent(out->story, out->line))
         put(out, out->step->kind == STEP_ENTRIES
                      ? "; no entry or heartbeat ever follows on this link"

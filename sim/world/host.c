@@ -3,6 +3,7 @@
 #include "sim/plan/key_words.h"
 #include "sim/scenario/programs.h"
 #include "sim/world/socket.h"
+#include "sim/world/trace_ends.h"
 
 #define CLOCK_START_NS OCTO_SECOND /* so that no clock begins at 0 or falls below it */
 #define PPM            1000000
@@ -322,6 +323,7 @@ static void disk_release(struct octo_world *world, struct octo_host_node *host, 
         octo_simdisk_power_loss(host->disk, &host->disk_host);
     else
         octo_simdisk_kill(host->disk);
+    trace_disk_released(world, host->id);
     if (world->engine->storage->released != NULL)
         world->engine->storage->released(world, host->id, power_loss);
 }
@@ -389,7 +391,7 @@ void host_pause(struct octo_world *world, octo_node_id id, octo_time_ns until)
     octo_assert(until >= world->now);
     host->paused = true;
     host->paused_until = until;
-    record_fault(world, OCTO_FAULT_PAUSE, id, 0, until);
+    record_period(world, (struct fault_period){OCTO_FAULT_PAUSE, id, until, .until_ns = until});
     world_at(world, until, OCTO_ITEM_RESUME, id, host->incarnation);
 }
 

@@ -6,6 +6,7 @@
 #include "sim/world/network.h"
 
 #include "sim/world/socket.h"
+#include "sim/world/trace_ends.h"
 #include "sim/world/vacuous.h"
 
 #define CHUNK_SLOTS 256u
@@ -42,7 +43,9 @@ struct octo_network {
     octo_time_ns last_arrival[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     uint16_t cuts[OCTO_SIM_NODES_MAX + 1]; /* bit b of cuts[a]: nothing passes from a to b */
     struct network_lag lag;
-    struct network_name sending, arriving; /* used only for the trace's text */
+    /* These serve only the trace's text. */
+    struct network_name latest, sending;
+    struct trace_ends *ends;
 };
 
 struct octo_network *network_create(struct octo_arena *arena)
@@ -54,8 +57,9 @@ struct octo_network *network_create(struct octo_arena *arena)
         .arena = arena,
         .class_bytes = {128, 512, 2048, 4096},
         .free_slot = SLOT_NONE,
+        .ends = trace_ends_create(arena),
     };
-    return network;
+    return network->ends != NULL ? network : NULL;
 }
 
 void network_reserve(struct octo_world *world, uint32_t message_bytes_max)
@@ -118,18 +122,32 @@ void network_heal(struct octo_world *world)
 
 /* ---- Names ----------------------------------------------------------------------------------- */
 
-struct network_name network_name(const struct octo_world *world, bool arriving)
+struct trace_ends *trace_ends_of(const struct octo_world *world)
 {
-    return arriving ? world->network->arriving : world->network->sending;
+    return world->network->ends;
+}
+
+struct network_name network_name(const struct octo_world *world)
+{
+    return world->network->sending;
+}
+
+struct network_name network_name_take(struct octo_world *world)
+{
+    const struct network_name name = world->network->sending;
+
+    world->network->sending = (struct network_name){};
+    return name;
 }
 
 void network_name_next(struct octo_world *world)
 {
-    struct network_name *const name = &world->network->sending;
+    struct network_name *const name = &world->network->latest;
 
     if (name->event != world->events)
         *name = (struct network_name){.event = world->events};
     name->number++;
+    world->network->sending = *name;
 }
 
 /* ---- Slots ----------------------------------------------------------------------------------- */
@@ -403,13 +421,15 @@ __attribute__((noinline)) static void carry_asking(struct octo_world *world, uin
     launch(world, channel, &key, bytes, size);
 }
 
-void network_carry(struct octo_world *world, uint8_t channel, struct octo_key key,
-                   const uint8_t *bytes, uint32_t size)
+static inline void carry(struct octo_world *world, uint8_t channel, struct octo_key key,
+                         const uint8_t *bytes, uint32_t size)
 {
     key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
     key.attempt = world_attempt(world, &key);
-    if (network_is_cut(world, key.actor, key.target))
+    if (network_is_cut(world, key.actor, key.target)) {
+        trace_dropped(world, world->network->sending, DROP_CUT_OFF);
         return;
+    }
     const octo_time_ns usual = usual_of(world, &key);
     if (usual == 0) {
         carry_asking(world, channel, key, bytes, size);
@@ -420,13 +440,22 @@ void network_carry(struct octo_world *world, uint8_t channel, struct octo_key ke
         arrival_queue(world, &key, world->now + usual, number);
 }
 
+void network_carry(struct octo_world *world, uint8_t channel, struct octo_key key,
+                   const uint8_t *bytes, uint32_t size)
+{
+    carry(world, channel, key, bytes, size);
+    const struct network_name name = network_name_take(world);
+    if (text_watched(world))
+        trace_sent(world, name);
+}
+
 static void arrive(struct octo_world *world, const struct network_slot *slot)
 {
     world->deliveries++;
-    world->network->arriving = slot->name;
+    if (text_watched(world))
+        trace_arrives(world, slot->name);
     world->engine->receive(&world->hosts[slot->key.target], slot->key.actor, slot->channel,
                            slot->bytes, slot->size);
-    world->network->arriving = (struct network_name){0};
 }
 
 void network_arrive(struct octo_world *world, const struct octo_item *item)
@@ -438,6 +467,8 @@ void network_arrive(struct octo_world *world, const struct octo_item *item)
         if (host_defers(world, slot->key.target, item))
             return;
         arrive(world, slot);
+    } else {
+        trace_dropped(world, slot->name, host->up ? DROP_CUT_OFF : DROP_NODE_DOWN);
     }
     slot_give(world->network, item->subject);
 }

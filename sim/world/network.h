@@ -27,16 +27,18 @@ octo_time_ns network_busy_until(const struct octo_world *world, octo_node_id fro
 /* network_sender returns the node that sent the message of an OCTO_ITEM_MESSAGE. */
 octo_node_id network_sender(const struct octo_world *world, const struct octo_item *item);
 void network_heal(struct octo_world *world); /* removes every cut */
-/* Identifies a message by the event that sent it and its number within that event. network_name
- * returns the name of the message that is arriving, or of the one being sent. The number is 0 if
- * there is no such message, and over byte streams. */
+/* Identifies a message by the event that sent it and its number among that event's messages to
+ * nodes. The number is 0 for a message that has no line in the trace. */
 struct network_name {
     uint64_t event;
     uint32_t number; /* from 1 */
 };
-struct network_name network_name(const struct octo_world *world, bool arriving);
 void text_add_name(struct text_line *line, struct network_name name);
-void network_name_next(struct octo_world *world); /* This numbers the next message. */
+/* network_name_next numbers the next message, which is then being sent: network_name returns its
+ * name, and faults of messages refer to it. That ends with network_carry or network_name_take. */
+void network_name_next(struct octo_world *world);
+struct network_name network_name(const struct octo_world *world);
+struct network_name network_name_take(struct octo_world *world);
 /* network_link returns the scenario's settings for the link between the key's two endpoints.
  * network_loss returns that link's total loss rate, in ppm. */
 const struct octo_sim_link *network_link(const struct octo_world *world,

@@ -1,14 +1,31 @@
 /* The queue of packets that are on their way to a socket. */
 #include "sim/world/stream.h"
+#include "sim/world/trace_ends.h"
+
+static struct network_name name_of(const struct octo_world *world, const struct packet *packet)
+{
+    /* A packet has only the lower half of the number of its event. */
+    return (struct network_name){
+        world->events - (uint32_t)((uint32_t)world->events - packet->event), packet->number};
+}
 
 void socket_packet_trace(struct octo_world *world, const struct socket *at, bool arrives,
-                         const struct packet *packet)
+                         struct packet *packet)
 {
     static const char *const names[] = {"data", "connect", "accept", "finish", "reset"};
     const struct socket_kernel *const kernel = world->sockets->rules.kernel;
 
-    if (kernel != NULL && at->stream->path != STREAM_LOCAL)
-        kernel->traced(world, at, arrives, names[packet->kind], packet->size);
+    if (kernel == NULL || at->stream->path == STREAM_LOCAL)
+        return;
+    if (arrives) {
+        trace_arrives(world, name_of(world, packet));
+    } else if (at->machine != 0 && at->other->machine != 0) {
+        network_name_next(world);
+        const struct network_name name = network_name_take(world);
+        packet->event = (uint32_t)name.event;
+        packet->number = name.number;
+    }
+    kernel->traced(world, at, arrives, names[packet->kind], packet->size);
 }
 
 static struct packet *packet_create(struct octo_world *world, octo_time_ns arrives,
@@ -55,6 +72,12 @@ void socket_packet_free(struct octo_world *world, struct packet *packet)
     pool_give(&world->sockets->pool, packet, sizeof *packet + packet->size);
 }
 
+void socket_packet_lose(struct octo_world *world, const struct socket *to, struct packet *packet)
+{
+    trace_stream_dropped(world, name_of(world, packet), to->other->machine, to->machine);
+    socket_packet_free(world, packet);
+}
+
 void socket_packets_drop(struct octo_world *world, struct socket *to, struct packet *previous)
 {
     struct packet **const link = previous != NULL ? &previous->next : &to->first;
@@ -64,7 +87,7 @@ void socket_packets_drop(struct octo_world *world, struct socket *to, struct pac
         *link = packet->next;
         to->queued_count--;
         to->queued_bytes -= packet->size;
-        socket_packet_free(world, packet);
+        socket_packet_lose(world, to, packet);
     }
     to->last = previous;
     if (previous != NULL)
@@ -85,6 +108,8 @@ void socket_packet_split(struct octo_world *world, struct socket *to, struct pac
     (*link)->next =
         packet_create(world, whole->arrives, PACKET_DATA, whole->bytes + size, whole->size - size);
     (*link)->next->next = whole->next;
+    (*link)->event = (*link)->next->event = whole->event;
+    (*link)->number = (*link)->next->number = whole->number;
     if (to->last == whole)
         to->last = (*link)->next;
     to->queued_count++;

@@ -5,16 +5,18 @@
 #include "vfs/pool/pool.h"
 #include "sim/world/socket.h"
 
-enum packet_kind { PACKET_DATA, PACKET_SYN, PACKET_ACCEPT, PACKET_FIN, PACKET_RESET };
+enum packet_kind : uint8_t { PACKET_DATA, PACKET_SYN, PACKET_ACCEPT, PACKET_FIN, PACKET_RESET };
 
 struct packet {
     struct packet *next;
     octo_time_ns arrives;
-    enum packet_kind kind;
     uint32_t size;
+    uint32_t event, number; /* its name in the trace, as a struct network_name */
+    enum packet_kind kind;
     bool resent; /* Its first copy was lost, so it arrives only if its sender sends it again. */
     uint8_t bytes[];
 };
+static_assert(sizeof(struct packet) == 32, "the size counts towards the memory of programs");
 
 #define LINK_RULES 16u /* A further one replaces the oldest. */
 
@@ -48,7 +50,9 @@ void socket_packet_add(struct octo_world *world, struct socket *to, octo_time_ns
 struct packet *socket_packet_pop(struct socket *socket);
 void socket_packet_free(struct octo_world *world, struct packet *packet);
 void socket_packet_trace(struct octo_world *world, const struct socket *at, bool arrives,
-                         const struct packet *packet);
+                         struct packet *packet);
+/* socket_packet_lose frees a packet that was on its way to a socket. */
+void socket_packet_lose(struct octo_world *world, const struct socket *to, struct packet *packet);
 /* socket_packets_drop drops a packet on its way to a socket, and all behind it. `previous` is the
  * packet before it, or NULL. */
 void socket_packets_drop(struct octo_world *world, struct socket *to, struct packet *previous);

@@ -392,7 +392,7 @@ static void earlier_boot_drop(struct octo_world *world, struct socket *to)
          packet = packet->next)
         latest = packet->kind == PACKET_ACCEPT ? packet : latest;
     while (to->first != latest)
-        socket_packet_free(world, socket_packet_pop(to));
+        socket_packet_lose(world, to, socket_packet_pop(to));
 }
 
 bool socket_tcp_holds_up(struct octo_world *world, struct socket *to)

@@ -2,7 +2,7 @@
  * and the state of one node. */
 #include "common/text/text.h"
 #include "sim/plan/vocabulary.h"
-#include "sim/world/network.h"
+#include "sim/world/trace_ends.h"
 #include "sim/world/survey.h"
 #include "sim/scenario/masks.h"
 #include "sim/scenario/programs.h"
@@ -183,7 +183,7 @@ void text_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a,
     if (world->schedule.partition_active && fault == world->schedule.partition_shape)
         add_cut(&line, world->schedule.links);
     if (a != 0 && b != 0 && fault <= OCTO_FAULT_MESSAGE_CORRUPTED)
-        text_add_name(&line, network_name(world, false));
+        text_add_name(&line, network_name(world));
     text_end(world, &line);
 }
 
@@ -210,6 +210,24 @@ void text_request(const struct octo_world *world, octo_node_id id, const char *w
     octo_text_add_list(&(struct octo_text){line.text, TEXT_LINE_BYTES, line.size}, format, list);
     va_end(list);
     text_end(world, &line);
+}
+
+void text_aside(const struct octo_world *world, octo_time_ns at_ns, const char *what,
+                const char *format, ...)
+{
+    struct text_line line = {};
+    va_list list;
+
+    if (watcher.line == NULL)
+        return;
+    text_add(&line, "%8" PRIu64 " %13" PRIu64 ".%03u -- -     - %-8s ", world->events, at_ns / 1000,
+             (unsigned)(at_ns % 1000), what);
+    va_start(list, format);
+    octo_text_add_list(&(struct octo_text){line.text, TEXT_LINE_BYTES, line.size}, format, list);
+    va_end(list);
+    octo_wrap_suspended = true;
+    watcher.line(watcher.context, world->events, line.text);
+    octo_wrap_suspended = false;
 }
 
 void text_operation(const struct octo_world *world, octo_node_id id, const char *what,
@@ -240,7 +258,11 @@ void octo_sim_last_lines(const struct octo_sim_result *result, const char *comma
                          const struct octo_watch *watch)
 {
     const struct octo_verdict *const verdict = &result->verdict;
-    char line[2 * TEXT_LINE_BYTES] = "ok";
+    char line[2 * TEXT_LINE_BYTES] = "ok", counts[TEXT_LINE_BYTES];
+
+    (void)snprintf(counts, sizeof counts, "acknowledged=%u failed=%u unknown=%u elections=%u",
+                   result->acked, result->failed, result->unknown, result->elections);
+    last_line(result, watch, "counts", counts);
     if (verdict->property != OCTO_PROPERTY_NONE) {
         const struct verdict_finding finding = verdict_finding(verdict);
         char subject[OCTO_WHY_BYTES];

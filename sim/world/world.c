@@ -3,7 +3,7 @@
 #include "sim/base/host_memory.h"
 #include "sim/world/guard.h"
 #include "sim/scenario/programs.h"
-#include "sim/world/network.h"
+#include "sim/world/trace_ends.h"
 #include "sim/world/sampler.h"
 
 #include <stdarg.h>
@@ -263,6 +263,8 @@ static void world_advance(struct octo_world *world)
         }
     }
     octo_assert(item.time >= world->now);
+    if (text_watched(world))
+        trace_ends_write(world, item.time);
     sampler_advance(world, item.time);
     world->now = item.time;
     world->events_before = world->events;

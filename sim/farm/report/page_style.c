@@ -80,7 +80,10 @@ const char *const farm_page_style[] = {
     ".key{display:flex;flex-wrap:wrap;gap:.25rem 1.25rem;align-items:center;color:var(--soft);"
     "font-size:.85rem;margin:0 0 .5rem}\n"
     ".key svg{display:inline-block;vertical-align:-2px;margin-right:.35rem}\n"
-    "@media(max-width:40rem){section{padding:1rem}.verdict{font-size:1.6rem}}\n"
+    "@media(max-width:40rem){body{padding-inline:.5rem}section{padding:.7rem}"
+    ".verdict{font-size:1.6rem}details{padding:0 .5rem}summary{padding-left:0;text-indent:0}"
+    "summary b{min-width:0;margin-right:.5rem}"
+    ".facts{grid-template-columns:minmax(0,1fr);gap:0}.facts dd{margin-bottom:.5rem}}\n"
     "@media print{body{background:#fff}section{break-inside:avoid}nav{display:none}}\n",
     NULL,
 };

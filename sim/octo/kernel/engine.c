@@ -113,13 +113,15 @@ __attribute__((noinline)) OCTO_FLAT static void message_send(const struct octo_h
         return; /* The message is for a node that has been replaced. */
     octo_assert(to >= 1);
     octo_assert(to <= world->options.node_count);
-    if (world->strict && strict_pile_drops(world, from->id, to, bytes, size))
+    network_name_next(world);
+    if (world->strict && strict_pile_drops(world, from->id, to, bytes, size)) {
+        (void)network_name_take(world);
         return;
+    }
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_NETWORK);
     if (kernel_of(world)->streams != NULL) {
         streams_send(world, from->id, to, bytes, size);
     } else {
-        network_name_next(world);
         network_carry(world, OCTO_LANE_KERNEL, message_key(from, to, bytes, size), bytes, size);
         if (world->swarm.bandwidth_bytes != 0)
             receiving_schedule(world, from->id, to);

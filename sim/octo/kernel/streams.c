@@ -4,7 +4,7 @@
 #include "sim/octo/kernel/streams.h"
 
 #include "sim/octo/kernel/rpc.h"
-#include "sim/world/network.h"
+#include "sim/octo/message_list.h"
 #include "sim/world/socket.h"
 
 #define PACKET_BYTES 1440u
@@ -51,6 +51,7 @@ struct octo_streams {
     uint8_t secrets[OCTO_SIM_NODES_MAX + 1][OCTO_TRANSPORT_KEY_BYTES];
     struct host_endpoint hosts[OCTO_SIM_NODES_MAX + 1];
     uint64_t dialed; /* connections so far */
+    struct block_pool pool; /* for the message_list that each stream keeps */
 };
 
 static void drain(struct octo_world *world, octo_node_id id);
@@ -125,6 +126,7 @@ bool streams_create(struct octo_world *world)
         return false;
     memset(streams, 0, sizeof *streams);
     kernel_of(world)->streams = streams;
+    streams->pool = pool_unlimited(&world->arena);
     streams->transport = octo_sim_transport();
     streams->lanes = replicas_of(world)->node_requests != 0 ? 1u << OCTO_LANE_RPC : 0;
     keys_make(streams, world->options.seed, world->options.node_count);
@@ -186,11 +188,24 @@ static void write_out(struct octo_world *world, struct end *end)
 
 /* ---- Connections ----------------------------------------------------------------------------- */
 
+/* Messages travel from the end that has dialed to the one that has accepted. */
+static void end_forget(struct octo_world *world, struct end *end)
+{
+    const struct stream *const stream = end->socket->stream;
+    struct message_list *const list = stream->kept;
+
+    while (stream->ends[1].handler == NULL && list->first != NULL)
+        trace_stream_dropped(world, message_list_pop(&kernel_of(world)->streams->pool, list),
+                             stream->ends[0].machine, stream->ends[1].machine);
+    end->socket = NULL;
+}
+
 static void end_close(struct octo_world *world, struct end *end, enum socket_ending ending)
 {
-    if (end->socket != NULL)
-        socket_close(world, end->socket, ending);
-    end->socket = NULL;
+    if (end->socket == NULL)
+        return;
+    socket_close(world, end->socket, ending);
+    end_forget(world, end);
 }
 
 static void on_writable(struct octo_world *world, void *context)
@@ -213,7 +228,8 @@ static void on_closed(struct octo_world *world, void *context)
 {
     struct end *const end = context;
 
-    end->socket = NULL;
+    if (end->socket != NULL)
+        end_forget(world, end);
     transport_of(world)->closed(host_of(world, end->node)->endpoint, world->now, end->stream);
     drain(world, end->node);
 }
@@ -250,6 +266,10 @@ static void end_open(struct octo_world *world, struct socket *socket, octo_strea
                         .stream = stream,
                         .detail = detail,
                         .name = name};
+    if (socket->stream->kept == NULL)
+        socket->stream->kept =
+            memset(pool_take(&kernel_of(world)->streams->pool, sizeof(struct message_list)), 0,
+                   sizeof(struct message_list));
     socket->context = end;
     socket->writable = on_writable;
 }
@@ -300,6 +320,10 @@ static void message(struct octo_world *world, octo_node_id id,
         .kind = OCTO_EVENT_MESSAGE,
         .message = {.bytes = event->bytes, .size = event->size},
     };
+    const struct socket *const socket = host_of(world, id)->ends[event->stream].socket;
+    struct message_list *const list = socket != NULL ? socket->stream->kept : NULL;
+    if (list != NULL && list->first != NULL)
+        trace_arrives(world, message_list_pop(&kernel_of(world)->streams->pool, list));
     kernel_step(world, id, &arrival);
 }
 
@@ -401,13 +425,31 @@ void streams_stop(struct octo_world *world, octo_node_id id, bool power_loss)
         end_close(world, &streams->hosts[id].ends[i], power_loss ? SOCKET_VANISH : SOCKET_CLOSE);
 }
 
+static void message_note(struct octo_world *world, octo_node_id from, octo_node_id to,
+                         enum octo_lane lane, struct network_name name)
+{
+    const struct host_endpoint *const host = host_of(world, from);
+
+    for (const struct end *end = host->ends; end < host->ends + host->end_count; end++) {
+        if (end->socket == NULL || end->socket->other->machine != to ||
+            end->detail != DETAIL_STREAM + (lane == OCTO_LANE_BULK))
+            continue;
+        message_list_add(&kernel_of(world)->streams->pool, end->socket->stream->kept, 0, name);
+        trace_sent(world, name);
+        return;
+    }
+}
+
 __attribute__((noinline)) void streams_send(struct octo_world *world, octo_node_id from,
                                             octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
     const struct octo_streams *const streams = kernel_of(world)->streams;
+    const struct network_name name = network_name_take(world);
+
     /* A message that cannot be sent is lost, as the kernel expects of a network. */
-    (void)octo_transport_send(streams->transport, streams->hosts[from].endpoint, world->now, to,
-                              bytes, size);
+    if (octo_transport_send(streams->transport, streams->hosts[from].endpoint, world->now, to,
+                            bytes, size) == OCTO_ERR_OK)
+        message_note(world, from, to, octo_lane_of(bytes, size), name);
     drain(world, from);
 }
 

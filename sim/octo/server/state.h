@@ -12,6 +12,7 @@
 #ifndef OCTO_SIM_OCTO_SERVER_STATE_H
 #define OCTO_SIM_OCTO_SERVER_STATE_H
 
+#include "sim/octo/message_list.h"
 #include "sim/octo/replicas.h"
 #include "sim/octo/server/host/datagrams.h"
 #include "sim/octo/server/host/directory.h"
@@ -77,14 +78,6 @@ struct call {
     uint8_t bytes[]; /* These are the headroom and the command. */
 };
 
-/* The monitor lists the hashes of the messages that were sent and have not yet arrived. */
-struct message_list {
-    struct message_hash {
-        struct message_hash *next;
-        uint64_t hash;
-    } * first, *last;
-};
-
 struct monitor {
     struct octo_endpoint *endpoint;
     /* These are the streams that the transport dials, by slot and by their first lane. */
@@ -94,6 +87,9 @@ struct monitor {
         octo_time_ns closed_at; /* This virtual time is 0 if a new attempt is not due. */
     } dialed[OCTO_NODES_MAX + 1][OCTO_LANE_COUNT];
     uint64_t unwritten; /* Bit n is set if stream n was given a message since its last WRITE. */
+    /* In a trace, the kernel's latest step had this event and these effects. */
+    uint64_t event;
+    const struct octo_effects *effects;
 };
 
 /* The times are on the machine's clock. */
@@ -408,8 +404,10 @@ void monitor_opened(struct octo_world *world, struct stream *stream);
 void monitor_written(struct machine *machine, octo_connection number);
 void monitor_closed(struct machine *machine, octo_connection number);
 /* These judge the messages of a lane, an attempt to connect, and a refusal, of either transport. */
-void monitor_sent(struct octo_world *world, struct message_list *list, const uint8_t *bytes,
-                  uint32_t size);
+void monitor_sent(struct machine *machine, struct message_list *list, uint32_t slot,
+                  const uint8_t *bytes, uint32_t size);
+/* monitor_stream_left follows the end of a process's socket. */
+void monitor_stream_left(const struct octo_world *world, const struct stream *stream);
 void monitor_arrived(struct machine *machine, struct message_list *list,
                      const struct octo_transport_event *event);
 void monitor_dial_paid(struct machine *machine, octo_time_ns *paid_until, octo_time_ns now);

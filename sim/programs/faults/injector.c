@@ -2,7 +2,7 @@
 #include "sim/faults/schedule.h"
 #include "sim/programs/faults/avoid.h"
 #include "sim/programs/faults/faults.h"
-#include "sim/world/network.h"
+#include "sim/world/trace_ends.h"
 
 #define LONG_NS (60 * OCTO_SECOND) /* With `long-outage`, such a fault adds to `recovery`. */
 #define FLAPS   6u                 /* A flapping partition has this many periods. */
@@ -248,7 +248,8 @@ static void partition_apply(struct octo_world *world, const struct fault *fault)
     /* The trace takes the links of this one fault from the schedule. */
     memcpy(schedule->links, fault->links, sizeof schedule->links);
     schedule->partition_shape = (uint8_t)fault->kind;
-    record_fault(world, fault->kind, fault->node, 0, fault->length_ns);
+    record_period(world, (struct fault_period){fault->kind, fault->node, fault->length_ns,
+                                               .until_ns = until});
     links_update(world);
     for (octo_time_ns at = world->now + period; at < until; at += period)
         world_at(world, at, OCTO_ITEM_SCHEDULE, 0, WHAT_HEAL);
@@ -291,14 +292,16 @@ static void period_apply(struct octo_world *world, const struct fault *fault)
 
     if (fault->held) {
         world->schedule.partition_shape = OCTO_FAULT_COUNT;
-        record_fault(world, fault->kind, fault->node, 0, until);
+        record_period(world, (struct fault_period){fault->kind, fault->node, until,
+                                                   .step = fault->number + 1});
     } else if (fault->action == OCTO_SIM_CUT) {
         partition_apply(world, fault);
     } else {
         octo_time_ns *const end = fault->action == OCTO_SIM_FILL
                                       ? &world->budget.full_until[fault->node]
                                       : &world->budget.slow_until[fault->node];
-        record_fault(world, fault->kind, fault->node, 0, fault->length_ns);
+        record_period(world, (struct fault_period){fault->kind, fault->node, fault->length_ns,
+                                                   .until_ns = until});
         *end = octo_max_u64(*end, until);
     }
 }

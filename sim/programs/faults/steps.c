@@ -1,6 +1,7 @@
 /* This turns the steps of a scenario into faults, at their times or when their triggers fire. */
 #include "sim/decisions/table.h"
 #include "sim/programs/faults/faults.h"
+#include "sim/world/trace_ends.h"
 
 #include <inttypes.h>
 
@@ -183,21 +184,6 @@ static bool ends_something(const struct octo_world *world, uint32_t number, uint
     return (harmed & whom) != 0;
 }
 
-/* The lines of a step's faults give neither its links nor, if `heal` ends it, its length. */
-static void holds_trace(const struct octo_world *world, uint32_t number)
-{
-    const struct octo_steps *const steps = &world->steps;
-    uint64_t active = 0;
-
-    for (uint32_t i = 0; i < world->options.tuning.step_count; i++) {
-        const uint8_t action = step_of(world, i)->action;
-        const bool cuts = action == OCTO_SIM_CUT || action == OCTO_SIM_MUTE;
-        active |= (uint64_t)(steps->whom[i] != 0 && (!cuts || steps->from[i] != 0)) << i;
-    }
-    text_request(world, 0, "holds", "step=%u nodes=%u from=%u active=%llu", number + 1,
-                 steps->whom[number], steps->from[number], (unsigned long long)active);
-}
-
 static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom, uint16_t from)
 {
     const uint8_t action = step_of(world, number)->action;
@@ -208,7 +194,7 @@ static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom,
     if (ends && !ends_something(world, number, whom))
         step_warn(world, number, action == OCTO_SIM_START ? "nothing was down" : "nothing was cut");
     steps_hold(world, number, whom, from);
-    holds_trace(world, number);
+    trace_step_holds(world, number);
     clients_hold(world, number);
     for (uint32_t i = 0; i < run_of(world)->client_count && !ends; i++) {
         struct fault fault = fault_of(world, number, 0);
@@ -240,7 +226,7 @@ static void step_end(struct octo_world *world, uint32_t number)
     const uint32_t stopped = world->steps.affected[OCTO_SIM_STOP];
 
     steps_hold(world, number, 0, 0);
-    holds_trace(world, number);
+    trace_step_holds(world, number);
     run_of(world)->cluster->held[number] = (struct held_clients){0, 0};
     client_faults_look(world);
     for (uint32_t rest = stopped & ~(uint32_t)world->steps.affected[OCTO_SIM_STOP]; rest != 0;

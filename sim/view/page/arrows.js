@@ -85,6 +85,7 @@ function drawEnd(sheet, row, x, y, dx, dy, color) {
     switch (message.fate[row]) {
     case FATES.lost:
     case FATES.nodeDown:
+    case FATES.unsent:
         drawCross(sheet, x, y, 3.5);
         break;
     case FATES.cutOff:

@@ -4,6 +4,7 @@
 const EFFECTS_SHOWN = 40;
 const CAUSES_SHOWN = 6;
 const MOMENTS_SHOWN = 400;
+const READABLE = 1500; // With more moments in sight, a single one cannot be seen.
 
 /**
  * An element with text in it.
@@ -157,8 +158,9 @@ function momentsOf({run}) {
  */
 function momentText({model, run}, {kind, row}) {
     const {band, mark} = run.tables;
+    const length = band.to[row] - band.from[row];
     if (kind === THING.band)
-        return `${thingText(model, kind, row)}, for ${timeText(band.to[row] - band.from[row], 1000)}`;
+        return `${thingText(model, kind, row)}, for ${timeText(length, length < 1000 ? 1 : 1000)}`;
     switch (run.word('mark', mark.kind[row])) {
     case 'note':
         return model.note(row);
@@ -204,18 +206,88 @@ function storyItem(run, line, time, text, bad) {
 }
 
 /**
+ * Lists every election, and the latest other moments.
  * @param {View} view
  * @param {HTMLElement} list
+ * @param {number} latest so many
  */
-function listMoments(view, list) {
+function listMoments(view, list, latest = MOMENTS_SHOWN)
+{
+    const {run} = view;
     const all = momentsOf(view);
-    const first = Math.max(0, all.length - MOMENTS_SHOWN);
-    if (first > 0)
-        list.append(made('li', `${first} earlier events are left out`, {class: 'soft'}));
-    for (const moment of all.slice(first)) {
+    const shown = all.filter(({kind, row}, at) =>
+                                 at >= all.length - latest ||
+                                 kind === THING.mark &&
+                                     run.word('mark', run.tables.mark.kind[row]) === 'elected');
+    list.replaceChildren();
+    if (shown.length < all.length) {
+        const more = made('button', `Show more of the ${all.length - shown.length} earlier events`);
+        more.addEventListener('click', () => {
+            listMoments(view, list, 4 * latest);
+            /** @type {HTMLElement | null} */ (list.querySelector('button, a'))?.focus();
+        });
+        list.appendChild(made('li', '')).append(more);
+    }
+    for (const moment of shown) {
         const text = momentText(view, moment);
         if (text !== '')
-            list.append(storyItem(view.run, moment.line, moment.time, text, moment.line === view.run.header.verdict.line));
+            list.append(storyItem(run, moment.line, moment.time, text,
+                                  moment.line === run.header.verdict.line));
+    }
+}
+
+/**
+ * Gives the counts of the terminal's summary, and says why the page has others.
+ * @param {Run} run
+ */
+function showCounts(run)
+{
+    const {counts, programs} = run.header;
+    if (counts === undefined)
+        return;
+    const {acknowledged, failed, unknown, elections} = counts;
+    const all = seriesOf(run);
+    const outcomes = OUTCOMES.map(
+        (_, outcome) => all.reduce(
+            (sum, series) => sum + (series.outcome === outcome ? series.rows.length : 0), 0));
+    const why =
+        programs
+            ? 'The plot has every request in the trace, also those that set up and check the run.'
+            : 'The plot counts requests as the nodes saw them. An operation can cause several or none, a refused one is ' +
+                  'shown as unknown, and the final checks add more.';
+    element('counts').hidden = acknowledged + failed + unknown === 0;
+    element('counts').textContent =
+        `Operations of the clients: ${acknowledged} acknowledged, ${failed} failed, ` +
+        `${unknown} with an unknown outcome.${
+            String(outcomes) === String([ acknowledged, unknown, failed ]) ? '' : ` ${why}`}`;
+    const elected =
+        run.tables.mark.kind.filter((kind) => run.word('mark', kind) === 'elected').length;
+    element('elections').hidden = elections + elected === 0;
+    element('elections').textContent =
+        `${elections} ${elections === 1 ? 'election' : 'elections'}` +
+        (elected > elections
+             ? `, and ${
+                   elected - elections} more in the final checks, which the summary leaves out.`
+             : '.');
+}
+
+/**
+ * A click on a line of the story brings its moment into the diagram, and the diagram into the
+ * window.
+ * @param {View} view
+ */
+function listenToStory(view)
+{
+    for (const id of ['lead', 'story', 'moments']) {
+        element(id).addEventListener('click', (/** @type {MouseEvent} */ event) => {
+            const link = /** @type {HTMLElement} */ (event.target).closest('a');
+            if (link === null || event.ctrlKey || event.metaKey || event.shiftKey)
+                return;
+            view.select(Number(link.hash.slice('#line='.length)));
+            if (view.line !== NONE && view.frame.span * view.model.clock.moments.length > READABLE)
+                view.visit(view.cursor);
+            view.canvas.scrollIntoView({block : 'nearest'});
+        });
     }
 }
 
@@ -228,6 +300,8 @@ function showStory(view) {
     const {run} = view;
     const {story, verdict} = run.header;
     const list = element('story');
+    listenToStory(view);
+    showCounts(run);
     element('all').hidden = story.steps.length === 0;
     listMoments(view, story.steps.length === 0 ? list : element('moments'));
     element('stacks').hidden = story.stacks.length === 0;

@@ -1,22 +1,65 @@
 'use strict';
-// Finding lines: every word of the question must be in a line. index=17 also finds ranges that hold it.
+// Finding lines: a line must have every word of the question, and no -word. index=17 also finds
+// ranges that hold it.
 
 /**
- * A question as a test of a line.
- * @param {string} question
- * @returns {((line: string) => boolean) | null} null: it asks nothing
+ * What a search says of a line. A thing is shown if one of its lines is wanted, and none is
+ * unwanted.
  */
-function asked(question) {
-    const tests = question.trim().toLowerCase().split(/\s+/).filter(Boolean).map((word) => {
-        const index = /^index=(\d+)$/.exec(word);
-        if (index !== null)
-            return (/** @type {string} */ line) => holdsIndex(line, Number(index[1]));
-        // n2 is not n20, term=1 not term=17, and "vote" is in "vote-request".
-        const plain = word.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
-        const pattern = new RegExp(/\d$/.test(word) ? `(^|[^\\w])${plain}(?!\\d)` : plain);
-        return (/** @type {string} */ line) => pattern.test(line);
-    });
-    return tests.length === 0 ? null : (line) => tests.every((test) => test(line));
+const FOUND = {
+    wanted : 1,
+    unwanted : 2
+};
+
+/**
+ * The words of a search, in lower case.
+ * @param {string} question
+ */
+function searchWords(question)
+{
+    const words = question.toLowerCase().split(/\s+/).filter(Boolean);
+    return {
+        wanted : words.filter((word) => !/^-./.test(word)),
+        unwanted : words.filter((word) => /^-./.test(word)).map((word) => word.slice(1))
+    };
+}
+
+/**
+ * @param {string} word
+ * @param {string[]} kinds of message
+ * @returns {(line: string) => boolean}
+ */
+function wordTest(word, kinds)
+{
+    const index = /^index=(\d+)$/.exec(word);
+    if (index !== null)
+        return (line) => holdsIndex(line, Number(index[1]));
+    // n2 is not n20, term=1 not term=17, and the kind vote-request not pre-vote-request. But "vote"
+    // is in both.
+    const plain = word.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
+    const pattern = new RegExp(kinds.some((kind) => kind.toLowerCase() === word)
+                                   ? `(^|[^\\w-])${plain}(?![\\w-])`
+                               : /\d$/.test(word) ? `(^|[^\\w])${plain}(?!\\d)`
+                                                  : plain);
+    return (line) => pattern.test(line);
+}
+
+/**
+ * A question as a function that gives each line one of FOUND, or 0.
+ * @param {string} question
+ * @param {string[]} kinds of message
+ * @returns {((line: string) => number) | null} null: it asks nothing
+ */
+function asked(question, kinds)
+{
+    const words = searchWords(question);
+    const [wanted, unwanted] =
+        [ words.wanted, words.unwanted ].map((list) => list.map((word) => wordTest(word, kinds)));
+    return wanted.length + unwanted.length === 0
+               ? null
+               : (line) => unwanted.some((test) => test(line))  ? FOUND.unwanted
+                           : wanted.every((test) => test(line)) ? FOUND.wanted
+                                                                : 0;
 }
 
 /**
@@ -49,7 +92,8 @@ class Finder {
     async find(question, only) {
         const {view} = this;
         const {lines} = view.run;
-        const test = asked(question);
+        const test = asked(question, view.run.header.words.message);
+        const marks = new Uint8Array(lines.count);
         const turn = ++this.turn;
         /** @type {number[]} */
         const found = [];
@@ -57,7 +101,8 @@ class Finder {
         for (let block = 0; test !== null && block < lines.blocks.block_line.length; block++) {
             const first = lines.blocks.block_line[block];
             lines.block(block).forEach((line, at) => {
-                if (test(line.toLowerCase()))
+                marks[first + at] = test(line.toLowerCase());
+                if (marks[first + at] === FOUND.wanted)
                     found.push(first + at);
             });
             if (block % 16 === 15) {
@@ -68,7 +113,7 @@ class Finder {
             }
         }
         view.found = Uint32Array.from(found);
-        view.model.choose(test !== null && only ? marked(view.found, lines.count) : null);
+        view.model.choose(test !== null && only ? marks : null);
         element('found').textContent = test === null ? '' : `${found.length} ${found.length === 1 ? 'line' : 'lines'}`;
         view.changed();
     }
@@ -82,16 +127,4 @@ class Finder {
         const from = view.line === NONE ? after(view.run.line.time, view.frame.from) - 1 : view.line;
         view.select(found[after(found, from) % found.length]);
     }
-}
-
-/**
- * A byte for each line: 1 for those in the list.
- * @param {Uint32Array} lines
- * @param {number} count
- */
-function marked(lines, count) {
-    const marks = new Uint8Array(count + 1);
-    for (const line of lines)
-        marks[line] = 1;
-    return marks;
 }

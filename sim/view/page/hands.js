@@ -15,11 +15,15 @@ function listenToPointers(view) {
 
     canvas.addEventListener('wheel', (event) => {
         const unit = event.deltaMode === 1 ? 16 : 1;
-        event.preventDefault();
-        if (Math.abs(event.deltaX) > Math.abs(event.deltaY) || event.shiftKey)
+        if (event.ctrlKey ||
+            event.metaKey) // A pinch on a touchpad is such an event too, with small steps.
+            view.zoom(place(event).x,
+                      Math.exp(Math.min(Math.max(event.deltaY * unit * 0.01, -0.4), 0.4)));
+        else if (Math.abs(event.deltaX) > Math.abs(event.deltaY) || event.shiftKey)
             view.move((event.deltaX || event.deltaY) * unit / (frame.right - frame.left));
         else
-            view.zoom(place(event).x, Math.exp(event.deltaY * unit * (event.ctrlKey ? 0.01 : 0.002)));
+            return; // The page scrolls.
+        event.preventDefault();
     }, {passive: false});
     canvas.addEventListener('pointerdown', (event) => {
         canvas.setPointerCapture(event.pointerId);

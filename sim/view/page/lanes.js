@@ -55,11 +55,14 @@ function drawState(sheet, row, x, end, y) {
         pen.rect(x, top, width, BAR, role === 'L' ? color : role === '-' ? colors.bad : colors.line);
         return;
     }
-    if (role === '-' || role === 'S') {
+    if (role === '-' || role === 'S' || role === 'O') {
         pen.start();
         pen.move(x, y);
         pen.to(x + width, y);
-        pen.stroke(role === 'S' ? colors.ink : colors.bad, role === 'S' ? 2 : 1.5, role === 'S' ? DASHED : DOTTED);
+        pen.stroke(role === 'S'   ? colors.ink
+                   : role === 'O' ? colors.soft
+                                  : colors.bad,
+                   role === 'S' ? 2 : 1.5, role === 'S' ? DASHED : DOTTED);
     } else if (role === 'L' || role === 'H') {
         pen.rect(x, top, width, BAR, role === 'L' ? color : colors.ink);
     } else {
@@ -86,13 +89,13 @@ function drawState(sheet, row, x, end, y) {
 function drawStateWords({frame, pen, colors, slots}, row, x, end, y) {
     const {state} = frame.model.run.tables;
     const letter = String.fromCharCode(state.role[row]);
-    const beside = letter === '-' || letter === 'S'; // their bar is a line
+    const beside = /[-SO]/.test(letter); // their bar is a line
     const booted = x >= frame.left && !beside && frame.model.run.word('what', frame.model.run.line.what[state.line[row]]) === 'boot';
     const from = Math.max(x, frame.left) + (letter === '-' || booted ? 9 : 4);
     const room = Math.min(end, frame.right) - from;
     const {programs} = frame.model.run.header;
     const role = programs && letter === 'F' ? 'runs' : roleText(state.role[row]);
-    const term = programs || /[-SH]/.test(letter) ? '' : ` ${state.term[row]}`;
+    const term = programs || /[-SHO]/.test(letter) ? '' : ` ${state.term[row]}`;
     const bold = letter === 'L' || letter === 'C';
     const text = [role + term, letter + term].find((words) => room >= textWidth(words, 11) * (bold ? BOLD : 1)) ?? '';
     if (text === '' || text === '-' || beside && !slots.take(y - 8, from, from + textWidth(text, 11)))

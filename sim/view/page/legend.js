@@ -7,35 +7,47 @@ function showShapes(colors) {
     const [blue] = colors.terms;
     /** @type {[string, (x: number, y: number) => void][]} */
     const shapes = [
-        ['leader, follower, candidate, down', (x, y) => {
-            pen.rect(x, y - 6, 12, 12, blue);
-            pen.fade(0.3);
-            pen.rect(x + 14, y - 6, 12, 12, blue);
-            pen.fade(1);
-            pen.rect(x + 14, y + 4, 12, 2, blue);
-            pen.rect(x + 28, y - 6, 12, 2, blue);
-            pen.rect(x + 28, y + 4, 12, 2, blue);
-            pen.rect(x + 28, y - 6, 2, 12, blue);
-            stroke(pen, x + 42, y, x + 58, y, colors.bad, DOTTED);
-        }],
-        ['arrived', (x, y) => arrow(pen, x, y, blue, SOLID)],
-        ['late: overtaken by others', (x, y) => arrow(pen, x, y, blue, DASHED)],
-        ['a duplicate', (x, y) => arrow(pen, x, y, blue, DOTTED)],
-        ['lost; or the node is down', (x, y) => {
-            stroke(pen, x, y, x + 40, y, blue, SOLID);
-            cross(pen, x + 42, y, colors.bad);
-        }],
-        ['cut off by a partition', (x, y) => {
-            stroke(pen, x, y, x + 40, y, blue, SOLID);
-            stroke(pen, x + 41, y - 6, x + 41, y + 6, colors.bad, SOLID);
-        }],
-        ['committed up to that entry', (x, y) => {
-            pen.start();
-            pen.move(x + 20, y);
-            pen.to(x + 24, y + 4);
-            pen.to(x + 32, y - 5);
-            pen.stroke(colors.good, 2);
-        }],
+        [
+            'leader, follower, candidate, down',
+            (x, y) => {
+                pen.rect(x, y - 6, 12, 12, blue);
+                pen.fade(0.3);
+                pen.rect(x + 14, y - 6, 12, 12, blue);
+                pen.fade(1);
+                pen.rect(x + 14, y + 4, 12, 2, blue);
+                pen.rect(x + 28, y - 6, 12, 2, blue);
+                pen.rect(x + 28, y + 4, 12, 2, blue);
+                pen.rect(x + 28, y - 6, 2, 12, blue);
+                stroke(pen, x + 42, y, x + 58, y, colors.bad, DOTTED);
+            }
+        ],
+        [ 'arrived', (x, y) => arrow(pen, x, y, blue, SOLID) ],
+        [ 'late: overtaken by others', (x, y) => arrow(pen, x, y, blue, DASHED) ],
+        [ 'a duplicate', (x, y) => arrow(pen, x, y, blue, DOTTED) ],
+        [
+            'lost, never sent, or the node is down',
+            (x, y) => {
+                stroke(pen, x, y, x + 40, y, blue, SOLID);
+                cross(pen, x + 42, y, colors.bad);
+            }
+        ],
+        [
+            'cut off by a partition',
+            (x, y) => {
+                stroke(pen, x, y, x + 40, y, blue, SOLID);
+                stroke(pen, x + 41, y - 6, x + 41, y + 6, colors.bad, SOLID);
+            }
+        ],
+        [
+            'committed up to that entry',
+            (x, y) => {
+                pen.start();
+                pen.move(x + 20, y);
+                pen.to(x + 24, y + 4);
+                pen.to(x + 32, y - 5);
+                pen.stroke(colors.good, 2);
+            }
+        ],
     ];
     shapes.push(['has voted; did this; suffered that', (x, y) => {
         pen.rect(x + 4, y - 2.5, 5, 5, colors.ink);

@@ -14,8 +14,11 @@ class Logs {
         this.list = /** @type {HTMLElement} */ (element('log-lines'));
         const {mark} = view.run.tables;
         /** @type {Set<number>} the lines of faults and restarts */
-        this.events = new Set([...(view.plot?.periods ?? []).map(({line}) => line),
-            ...mark.line.filter((_, row) => view.run.word('mark', mark.kind[row]) === 'boot')]);
+        this.events = new Set([
+            ...(view.plot?.periods ?? []).map(({line}) => line),
+            ...mark.line.filter(
+                (_, row) => /^(boot|crash|terminate)$/.test(view.run.word('mark', mark.kind[row])))
+        ]);
         /** @type {Uint32Array} the lines that pass the filters */
         this.lines = new Uint32Array(0);
         /** @type {string[]} */
@@ -30,6 +33,7 @@ class Logs {
             element('log-node').append(made('option', nodeText(run, node), {value: String(node)}));
         for (const id of ['log-query', 'log-node', 'log-warnings'])
             element(id).addEventListener('input', () => this.filter());
+        this.list.addEventListener('keydown', (event) => this.move(event));
         let [shown, waits] = [this.wanted(), 0];
         view.listeners.push(() => {
             clearTimeout(waits);
@@ -41,6 +45,24 @@ class Logs {
             }, 60);
         });
         void this.filter();
+    }
+
+    /**
+     * The arrow keys, Home and End move the focus among the lines.
+     * @param {KeyboardEvent} event
+     */
+    move(event)
+    {
+        const link = /** @type {HTMLElement} */ (event.target).closest('a');
+        const now = after(this.lines, Number(link?.hash.slice('#line='.length))) - 1;
+        const at = {ArrowUp : now - 1,
+                    ArrowDown : now + 1,
+                    Home : 0,
+                    End : this.lines.length - 1}[event.key];
+        if (link === null || at === undefined)
+            return;
+        event.preventDefault();
+        this.show(Math.min(Math.max(at, 0), this.lines.length - 1))?.focus();
     }
 
     /** The line of the trace at which the list should stand. */
@@ -63,28 +85,37 @@ class Logs {
 
     async filter() {
         const {line: all, level} = this.run.tables.output;
-        const words = String(element('log-query').value).toLowerCase().split(/\s+/).filter(Boolean);
-        const wanted = words.filter((word) => !/^-./.test(word));
-        const unwanted = words.filter((word) => /^-./.test(word)).map((word) => word.slice(1));
+        const {wanted, unwanted} = searchWords(element('log-query').value);
+        const searches = wanted.length + unwanted.length > 0;
         const [node, warnings] = [element('log-node').value, element('log-warnings').checked];
         const turn = ++this.turn;
+        /** @param {number} line */
+        const matches = (line) => {
+            const text = searches ? this.read(line).join(' ').toLowerCase() : '';
+            return wanted.every((word) => text.includes(word)) &&
+                   !unwanted.some((word) => text.includes(word));
+        };
+        /** @param {number} line */
+        const isOfNode = (line) => node === '' || this.run.line.node[line] === Number(node);
         const found = [];
         for (let row = 0; row < all.length && turn === this.turn; row++) {
-            if (row % LOG_SLICE === LOG_SLICE - 1 && words.length > 0)
+            if (row % LOG_SLICE === LOG_SLICE - 1 && searches)
                 await new Promise((go) => setTimeout(go));
-            if (node !== '' && this.run.line.node[all[row]] !== Number(node) || warnings && LEVELS[level[row]] === '')
-                continue;
-            const text = words.length > 0 ? this.read(all[row]).join(' ').toLowerCase() : '';
-            if (wanted.every((word) => text.includes(word)) && !unwanted.some((word) => text.includes(word)))
+            if (isOfNode(all[row]) && !(warnings && LEVELS[level[row]] === '') && matches(all[row]))
                 found.push(all[row]);
         }
         if (turn !== this.turn)
             return;
+        // Without a word to look for, the faults of all computers stay as context.
+        const events = [...this.events ].filter((line) => matches(line) &&
+                                                          (wanted.length === 0 || isOfNode(line)));
         this.words = wanted;
-        this.lines = Uint32Array.from(wanted.length > 0 ? found : found.concat([...this.events])).sort();
+        this.lines = Uint32Array.from(found.concat(events)).sort();
         this.first = this.end = 0;
         this.show();
-        element('log-count').textContent = `${found.length} of ${all.length} lines`;
+        element('log-count').textContent =
+            `${found.length} of ${all.length} lines` +
+            (wanted.length > 0 && events.length > 0 ? `; faults and starts: ${events.length}` : '');
     }
 
     /** @param {number} line */
@@ -110,11 +141,15 @@ class Logs {
      */
     more(text, at) {
         const item = made('li', '');
-        item.appendChild(made('button', text)).addEventListener('click', () => this.show(at));
+        item.appendChild(made('button', text))
+            .addEventListener('click', () => this.show(at)?.focus());
         return item;
     }
 
-    /** @param {number} at a place in this.lines, which comes into sight */
+    /**
+     * @param {number} at a place in this.lines, which comes into sight
+     * @returns {HTMLElement | null} its link, the only one at which the Tab key stops
+     */
     show(at = Math.min(after(this.lines, this.wanted() - 1), this.lines.length - 1)) {
         const {list, lines} = this;
         if (at < this.first || at >= this.end) {
@@ -130,5 +165,8 @@ class Logs {
         const link = /** @type {HTMLElement | null} */ (list.querySelector(`[href="#line=${lines[at]}"]`));
         if (link !== null && (link.offsetTop < list.scrollTop || link.offsetTop + 16 > list.scrollTop + list.clientHeight))
             list.scrollTop = link.offsetTop - list.clientHeight / 4;
+        list.querySelector('[tabindex="0"]')?.setAttribute('tabindex', '-1');
+        link?.setAttribute('tabindex', '0');
+        return link;
     }
 }

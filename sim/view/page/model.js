@@ -162,7 +162,8 @@ class Model {
         const lanes = new Float32Array(from.length);
         for (let row = 0; row < lanes.length; row++) {
             const all = Math.abs(to[row] - from[row]);
-            const lost = fate[row] === FATES.lost || fate[row] === FATES.onItsWay;
+            const lost = fate[row] === FATES.lost || fate[row] === FATES.onItsWay ||
+                         fate[row] === FATES.unsent;
             lanes[row] = lost ? 0.5 : fate[row] === FATES.cutOff ? this.cutAt(from[row], to[row], sent[row]) : all;
         }
         return lanes;
@@ -216,7 +217,7 @@ class Model {
 
     /**
      * Shows only what these lines are about; null: everything.
-     * @param {Uint8Array | null} only a byte for each line
+     * @param {Uint8Array | null} only a byte for each line, of FOUND
      */
     choose(only) {
         const {sent, arrived, from, sent_line: sentLine, arrived_line: arrivedLine} = this.run.tables.message;
@@ -227,7 +228,7 @@ class Model {
         const byNode = Array.from({length: this.nodes + 1}, () => []);
         this.only = only;
         for (let row = 0; row < sent.length; row++) {
-            if (only !== null && !only[sentLine[row]] && !only[arrivedLine[row]])
+            if (only !== null && (only[sentLine[row]] | only[arrivedLine[row]]) !== FOUND.wanted)
                 continue;
             lists[this.matter[row]].push(row);
             byNode[from[row]]?.push(row);
@@ -236,7 +237,7 @@ class Model {
         this.sent = byNode.map((rows) => rowsOf(rows, sent, arrived));
         const operations = [];
         for (let row = 0; row < asked.length; row++) {
-            if (only === null || only[askedLine[row]] || only[answeredLine[row]])
+            if (only === null || (only[askedLine[row]] | only[answeredLine[row]]) === FOUND.wanted)
                 operations.push(row);
         }
         if (this.order !== null)

@@ -1,8 +1,53 @@
 'use strict';
 // The page: puts the run, the view and what is around them together.
 
+/** The controls that the address records, by their names in it. */
+const CONTROLS = {
+    stretch : 'even',
+    logs : 'log-query',
+    computer : 'log-node',
+    warnings : 'log-warnings'
+};
+
 /**
- * The moment that the address names, and what is asked there.
+ * @param {HTMLInputElement} control
+ * @param {boolean} first its default, instead of its present value
+ */
+function settingOf(control, first = false)
+{
+    if (control.type === 'checkbox')
+        return (first ? control.defaultChecked : control.checked) ? '1' : '0';
+    return first ? '' : control.value;
+}
+
+/** @param {URLSearchParams} words */
+function setControls(words)
+{
+    for (const [name, id] of Object.entries(CONTROLS)) {
+        const control = element(id);
+        const value = words.get(name) ?? settingOf(control, true);
+        if (value === settingOf(control))
+            continue;
+        if (control.type === 'checkbox')
+            control.checked = value === '1';
+        else
+            control.value =
+                control.options?.length && ![...control.options].some((one) => one.value === value)
+                    ? ''
+                    : value;
+        for (const type of ['input', 'change'])
+            control.dispatchEvent(new Event(type));
+    }
+    const hidden = words.get('hide')?.split(',') ?? [];
+    for (const [at, button] of [...element('series').children].entries()) {
+        if (hidden.includes(String(at)) !== (button.getAttribute('aria-pressed') === 'false'))
+            button.click();
+    }
+}
+
+/**
+ * The moment that the address names, and what is asked there. A link that has only a line changes
+ * nothing else.
  * @param {View} view
  * @param {Finder} finder
  */
@@ -11,15 +56,17 @@ function readAddress(view, finder) {
     const from = parseFloat(words.get('from') ?? '');
     const to = parseFloat(words.get('to') ?? '');
     const line = words.get('line');
-    if (from < to)
-        view.show(from, to);
-    if (words.has('find')) {
-        element('query').value = words.get('find');
+    if ([...words.keys() ].some((name) => name !== 'line')) {
+        setControls(words);
+        element('query').value = words.get('find') ?? '';
         element('only').checked = words.has('only');
+        showChoices();
         void finder.find(element('query').value, element('only').checked);
     }
     if (line !== null)
         view.select(/^\d+$/.test(line) ? Number(line) : NONE);
+    if (from < to)
+        view.show(from, to);
 }
 
 /**
@@ -35,7 +82,24 @@ function addressOf(view, finder) {
         if (view.model.only !== null)
             words.set('only', '1');
     }
+    for (const [name, id] of Object.entries(CONTROLS)) {
+        if (settingOf(element(id)) !== settingOf(element(id), true))
+            words.set(name, settingOf(element(id)));
+    }
+    const hidden = (view.plot?.series ?? []).flatMap(({shown}, at) => shown ? [] : [ at ]);
+    if (hidden.length > 0)
+        words.set('hide', hidden.join(','));
     return `#${words}`;
+}
+
+/** The choices of a node and a kind follow the words of the question. */
+function showChoices()
+{
+    const words = element('query').value.split(/\s+/);
+    for (const select of [element('node'), element('kind')])
+        select.value =
+            [...select.options ].find(({value}) => value !== '' && words.includes(value))?.value ??
+            '';
 }
 
 /**
@@ -45,10 +109,13 @@ function addressOf(view, finder) {
  */
 function keepAddress(view, finder) {
     let waits = 0;
-    view.listeners.push(() => {
+    const follow = () => {
         clearTimeout(waits);
         waits = window.setTimeout(() => history.replaceState(null, '', addressOf(view, finder)), 250);
-    });
+    };
+    view.listeners.push(follow);
+    element('logs').addEventListener('input', follow);
+    element('series').addEventListener('click', follow);
     window.addEventListener('hashchange', () => readAddress(view, finder));
 }
 
@@ -92,9 +159,15 @@ function listenToSearch(view, finder) {
     const find = () => finder.find(query.value, only.checked);
     element('search').addEventListener('submit', async (/** @type {Event} */ event) => {
         event.preventDefault();
-        if (finder.question !== query.value)
+        const {wanted, unwanted} = searchWords(query.value);
+        const hides = wanted.length === 0 &&
+                      unwanted.length > 0; // Nearly every line is found, so none is next.
+        only.checked ||= hides;
+        showChoices();
+        if (finder.question !== query.value || hides)
             await find();
-        finder.next();
+        if (!hides)
+            finder.next();
     });
     query.addEventListener('search', () => {
         if (query.value === '')

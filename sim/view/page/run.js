@@ -20,6 +20,8 @@
  * @property {Verdict} verdict
  * @property {Story} story
  * @property {number} nodes
+ * @property {{acknowledged: number, failed: number, unknown: number, elections: number}} [counts]
+ * as octo-sim prints them
  * @property {boolean} [untimed]
  * @property {boolean} [programs] the nodes and clients are unmodified programs
  * @property {Object<string, string>} [faults] for programs, the plain name of each kind of fault
@@ -35,7 +37,17 @@
 const NONE = 0xffffffff;
 
 /** What becomes of a message, as numbered in the tables. */
-const FATES = {arrived: 0, late: 1, duplicate: 2, damaged: 3, lost: 4, cutOff: 5, nodeDown: 6, onItsWay: 7};
+const FATES = {
+    arrived : 0,
+    late : 1,
+    duplicate : 2,
+    damaged : 3,
+    lost : 4,
+    cutOff : 5,
+    nodeDown : 6,
+    onItsWay : 7,
+    unsent : 8
+};
 
 /** The tables and their columns. One that a page does not bring is empty. */
 const TABLES = {

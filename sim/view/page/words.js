@@ -1,7 +1,16 @@
 'use strict';
 // Things in words: short beside their shape, whole where one asks for them.
 
-const ROLES = {S: 'starting', F: 'follower', P: 'pre-candidate', C: 'candidate', L: 'leader', H: 'halted', '-': 'down'};
+const ROLES = {
+    S : 'starting',
+    F : 'follower',
+    P : 'pre-candidate',
+    C : 'candidate',
+    L : 'leader',
+    H : 'halted',
+    '-' : 'down',
+    O : 'off'
+};
 
 /** @param {number} code the trace's letter */
 function roleText(code) {
@@ -274,6 +283,19 @@ function cutText(run, band) {
 }
 
 /**
+ * Programs have no terms, and no role but that of a leader.
+ * @param {Run} run
+ * @param {number} row of a state
+ */
+function stateText({header : {programs}, tables : {state}}, row)
+{
+    const role = roleText(state.role[row]);
+    if (programs && role === 'follower')
+        return 'runs';
+    return programs || role === 'off' ? `is ${role}` : `is ${role}, term ${state.term[row]}`;
+}
+
+/**
  * A thing of the picture in a line.
  * @param {Model} model
  * @param {number} kind of THING
@@ -287,15 +309,16 @@ function thingText(model, kind, row) {
         const fate = run.word('fate', message.fate[row]);
         const took = timeText(message.arrived[row] - message.sent[row]);
         return `${nodeText(run, message.from[row])} → ${nodeText(run, message.to[row])} ` +
-            `${run.word('message', message.kind[row])}, ` +
-            `term ${message.term[row]}: ${fate}${message.fate[row] < 4 && !run.header.untimed ? ` after ${took}` : ''}`;
+               `${run.word('message', message.kind[row])}${
+                   run.header.programs ? '' : `, term ${message.term[row]}`}` +
+               `: ${fate}${message.fate[row] < 4 && !run.header.untimed ? ` after ${took}` : ''}`;
     }
     case THING.operation:
         if (run.header.history)
             return run.lines.text(row);
         return operationText(run, row);
     case THING.state:
-        return `${nodeText(run, state.node[row])} is ${roleText(state.role[row])}, term ${state.term[row]}`;
+        return `${nodeText(run, state.node[row])} ${stateText(run, row)}`;
     case THING.band:
         return band.node[row] === 0 ? `${faultText(run, run.word('fault', band.kind[row]))}: ${cutText(run, row)}` :
             `${nodeText(run, band.node[row])}: ${faultText(run, run.word('fault', band.kind[row]))}`;

@@ -57,14 +57,6 @@ static struct message_list *list_of(const struct connection *connection, enum oc
     return (struct message_list *)connection->socket->stream->kept + (lane == OCTO_LANE_REQUEST);
 }
 
-static void list_pop(struct octo_world *world, struct message_list *list)
-{
-    struct message_hash *const sent = list->first;
-
-    list->first = sent->next;
-    pool_give(&servers_of(world)->pool, sent, sizeof *sent);
-}
-
 void monitor_opened(struct octo_world *world, struct stream *stream)
 {
     struct message_list *lists = stream->kept;
@@ -74,18 +66,49 @@ void monitor_opened(struct octo_world *world, struct stream *stream)
             memset(pool_take(&servers_of(world)->pool, 2 * sizeof *lists), 0, 2 * sizeof *lists);
     for (uint32_t i = 0; i < 2; i++) {
         while (lists[i].first != NULL)
-            list_pop(world, &lists[i]);
+            (void)message_list_pop(&servers_of(world)->pool, &lists[i]);
     }
 }
 
-void monitor_sent(struct octo_world *world, struct message_list *list, const uint8_t *bytes,
-                  uint32_t size)
+/* Messages travel from the end that has dialed to the one that has accepted. */
+void monitor_stream_left(const struct octo_world *world, const struct stream *stream)
 {
-    struct message_hash *const sent = pool_take(&servers_of(world)->pool, sizeof *sent);
+    if (text_watched(world) && stream->kept != NULL && stream->ends[1].handler == NULL)
+        message_list_drop(world, stream->kept, stream->ends[0].machine, stream->ends[1].machine);
+}
 
-    *sent = (struct message_hash){.hash = octo_hash(bytes, size, 0)};
-    *(list->first != NULL ? &list->last->next : &list->first) = sent;
-    list->last = sent;
+/* Returns the trace's name for a message of the kernel's latest step, and none for another. */
+static struct network_name name_of(const struct machine *machine, uint32_t slot,
+                                   const uint8_t *bytes)
+{
+    const struct octo_replicas *const replicas = replicas_of(machine->world);
+    const struct monitor *const monitor = &machine->process.monitor;
+    struct network_name name = {.event = monitor->event};
+
+    if (monitor->effects == NULL || monitor->event != machine->world->events)
+        return name;
+    /* The trace has the numbers of machines, and 0 for a node that has been replaced. */
+    const struct octo_effects *const shown =
+        replicas->successors ? &replicas->effects : monitor->effects;
+    for (uint32_t i = 0; i < monitor->effects->count; i++) {
+        const struct octo_effect *const effect = &monitor->effects->items[i];
+        if (effect->kind != OCTO_EFFECT_SEND || shown->items[i].send.to == 0)
+            continue;
+        name.number++;
+        if (effect->send.bytes == bytes && octo_slot(effect->send.to) == slot)
+            return name;
+    }
+    return (struct network_name){};
+}
+
+void monitor_sent(struct machine *machine, struct message_list *list, uint32_t slot,
+                  const uint8_t *bytes, uint32_t size)
+{
+    const struct network_name name = name_of(machine, slot, bytes);
+
+    message_list_add(&servers_of(machine->world)->pool, list, octo_hash(bytes, size, 0), name);
+    if (name.number != 0)
+        trace_sent(machine->world, name);
 }
 
 static enum octo_err monitor_send(struct octo_endpoint *endpoint, octo_time_ns now, octo_node_id to,
@@ -101,7 +124,7 @@ static enum octo_err monitor_send(struct octo_endpoint *endpoint, octo_time_ns n
     const struct connection *const connection = connection_of(servers->stepping, stream);
     if (connection == NULL || connection->socket == NULL)
         return err;
-    monitor_sent(servers->stepping->world, list_of(connection, lane), bytes, size);
+    monitor_sent(servers->stepping, list_of(connection, lane), to, bytes, size);
     monitor->unwritten |= stream < 64 ? 1ull << stream : 0;
     return err;
 }
@@ -110,7 +133,7 @@ static enum octo_err monitor_send(struct octo_endpoint *endpoint, octo_time_ns n
 void monitor_arrived(struct machine *machine, struct message_list *list,
                      const struct octo_transport_event *event)
 {
-    const struct message_hash *const sent = list->first;
+    const struct listed_message *const sent = list->first;
 
     if (sent == NULL || sent->hash != octo_hash(event->bytes, event->size, 0)) {
         BREACH(machine, TRANSPORT,
@@ -119,7 +142,7 @@ void monitor_arrived(struct machine *machine, struct message_list *list,
                machine->id, event->node);
         return;
     }
-    list_pop(machine->world, list);
+    trace_arrives(machine->world, message_list_pop(&servers_of(machine->world)->pool, list));
 }
 
 static void message_judge(struct machine *machine, const struct octo_transport_event *event)

@@ -54,6 +54,8 @@ static struct connection *connection_open(struct machine *machine, octo_connecti
 
 static void connection_forget(struct connection *connection)
 {
+    if (connection->socket != NULL)
+        monitor_stream_left(connection->machine->world, connection->socket->stream);
     connection->socket = NULL;
     connection->size = connection->written = 0;
     connection->blocked = connection->owed = false;

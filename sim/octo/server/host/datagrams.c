@@ -31,10 +31,35 @@ static enum octo_err monitored_create(const struct octo_transport_config *config
     return err;
 }
 
+/* This lists the messages in transit in one direction of a lane of one connection. */
+struct flow {
+    struct flow *next;
+    uint64_t connection;
+    uint32_t from; /* a slot */
+    enum octo_lane lane;
+    struct message_list sent;
+    octo_node_id sender, receiver; /* These machines are 0 until they have used it. */
+    bool ended;                    /* The receiver has left the connection. */
+};
+
+/* The machine has left the connections of a lane from a slot, or all of them if that is 0. */
+static void flows_end(const struct machine *machine, uint32_t slot, enum octo_lane lane)
+{
+    for (struct flow *flow = servers_of(machine->world)->flows;
+         flow != NULL && text_watched(machine->world); flow = flow->next) {
+        if (flow->receiver != machine->id ||
+            (slot != 0 && (flow->from != slot || flow->lane != lane)))
+            continue;
+        flow->ended = true;
+        message_list_drop(machine->world, &flow->sent, flow->sender, flow->receiver);
+    }
+}
+
 void datagrams_end(struct machine *machine)
 {
     if (machine->process.quic == NULL)
         return;
+    flows_end(machine, 0, OCTO_LANE_KERNEL);
     octo_sim_quic()->destroy(machine->process.quic);
     machine->process.quic = NULL;
 }
@@ -57,17 +82,8 @@ static void monitored_destroy(struct octo_quic_endpoint *endpoint)
 
 /* ---- The monitor ----------------------------------------------------------------------------- */
 
-/* This lists the messages in transit in one direction of a lane of one connection. */
-struct flow {
-    struct flow *next;
-    uint64_t connection;
-    uint32_t from;
-    enum octo_lane lane;
-    struct message_list sent;
-};
-
-static struct message_list *flow_of(const struct machine *machine, uint32_t peer, bool outgoing,
-                                    enum octo_lane lane)
+static struct flow *flow_of(const struct machine *machine, uint32_t peer, bool outgoing,
+                            enum octo_lane lane)
 {
     struct server_engine *const servers = servers_of(machine->world);
     const uint32_t from = outgoing ? octo_slot(machine->process.settings.options.node_id) : peer;
@@ -81,10 +97,11 @@ static struct message_list *flow_of(const struct machine *machine, uint32_t peer
         flow = flow->next;
     if (flow == NULL) {
         flow = pool_take(&servers->pool, sizeof *flow);
-        *flow = (struct flow){servers->flows, path.id, from, lane, {NULL, NULL}};
+        *flow = (struct flow){servers->flows, path.id, from, .lane = lane};
         servers->flows = flow;
     }
-    return &flow->sent;
+    *(outgoing ? &flow->sender : &flow->receiver) = machine->id;
+    return flow;
 }
 
 static enum octo_err monitored_send(struct octo_quic_endpoint *endpoint, octo_time_ns now,
@@ -93,8 +110,12 @@ static enum octo_err monitored_send(struct octo_quic_endpoint *endpoint, octo_ti
 {
     const enum octo_err err = octo_sim_quic()->send(endpoint, now, to, lane, bytes, size);
 
-    if (err == OCTO_ERR_OK)
-        monitor_sent(stepping()->world, flow_of(stepping(), to, true, lane), bytes, size);
+    if (err != OCTO_ERR_OK)
+        return err;
+    struct flow *const flow = flow_of(stepping(), to, true, lane);
+    monitor_sent(stepping(), &flow->sent, to, bytes, size);
+    if (flow->ended)
+        message_list_drop(stepping()->world, &flow->sent, flow->sender, flow->receiver);
     return err;
 }
 
@@ -113,7 +134,13 @@ static bool monitored_next(struct octo_quic_endpoint *endpoint, octo_time_ns now
     if (!octo_sim_quic()->next(endpoint, now, event))
         return false;
     if (common->kind == OCTO_TRANSPORT_MESSAGE)
-        monitor_arrived(stepping(), flow_of(stepping(), common->node, false, common->lane), common);
+        monitor_arrived(stepping(), &flow_of(stepping(), common->node, false, common->lane)->sent,
+                        common);
+    else if (common->kind == OCTO_TRANSPORT_DOWN)
+        flows_end(stepping(), common->node, common->lane);
+    else if (common->kind == OCTO_TRANSPORT_UP &&
+             datagrams_up(stepping(), common->node, common->lane))
+        (void)flow_of(stepping(), common->node, false, common->lane);
     else if (common->kind == OCTO_TRANSPORT_CONNECT)
         monitor_dial_paid(stepping(), &stepping()->process.quic_paid_until[common->node], now);
     else if (common->kind == OCTO_TRANSPORT_REFUSED && timeout_excused(common))

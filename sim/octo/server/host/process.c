@@ -256,6 +256,8 @@ static void kernel_step(void *context, struct octo_node *node, struct octo_event
                         struct octo_effects *effects)
 {
     struct machine *const machine = context;
+    struct monitor *const monitor = &machine->process.monitor;
+    const uint64_t before = machine->world->events;
 
     if (event->kind == OCTO_EVENT_BOOT)
         event->boot.format = !machine->host->formatted;
@@ -266,6 +268,8 @@ static void kernel_step(void *context, struct octo_node *node, struct octo_event
     else if (!directory_kernel_step(machine, node, event, effects))
         replica_kernel_step(machine->host, node, event, effects);
     step_leave_if_ended(machine);
+    monitor->event = machine->world->events;
+    monitor->effects = text_watched(machine->world) && monitor->event != before ? effects : NULL;
     apply_failure_stepped(machine, event, effects);
     varied_settings_stepped(machine, node, effects);
     contract_kernel_stepped(machine, event, effects);
@@ -392,6 +396,7 @@ void process_disk_done(struct octo_host_node *host, struct octo_event *completio
     struct machine *const machine = machine_of(host->world, host->id);
     struct octo_server_event event = {.kind = OCTO_SERVER_DISK_DONE, .disk = completion};
 
+    trace_disk_completes(host->world, host->id, completion->disk.id);
     if (!directory_completing(machine))
         return;
     machine->process.disk_busy--;

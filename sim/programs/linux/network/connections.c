@@ -3,6 +3,7 @@
 #include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/clues.h"
 #include "sim/world/socket.h"
+#include "sim/world/trace_ends.h"
 
 #include <netinet/tcp.h>
 
@@ -29,9 +30,16 @@ static struct computer *computer_of(const struct octo_world *world, const struct
 void traffic_trace(const struct computer *here, const struct computer *there, bool arrives,
                    const char *what, size_t size)
 {
-    if (here->node != 0)
-        text_request(here->model->world, here->node, arrives ? "message" : "  send",
-                     "%s %s size=%zu", there->label, what, size);
+    const struct octo_world *const world = here->model->world;
+    struct text_line line;
+
+    if (here->node == 0 || !text_watched(world))
+        return;
+    text_begin(world, here->node, arrives ? "message" : "  send", &line);
+    text_add(&line, "%s %s size=%zu", there->label, what, size);
+    if (arrives)
+        trace_arrival_add(world, &line);
+    text_end(world, &line);
 }
 
 /* ---- State ----------------------------------------------------------------------------------- */

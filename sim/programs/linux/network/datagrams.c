@@ -2,7 +2,7 @@
  * receive buffer full is dropped. A multicast or a broadcast is a datagram to each computer. */
 #include "sim/faults/exempt.h"
 #include "sim/programs/linux/network/sockets.h"
-#include "sim/world/network.h"
+#include "sim/world/trace_ends.h"
 #include "sim/world/socket.h"
 
 #define UDP_BYTES_MAX  65507u
@@ -17,6 +17,11 @@ struct datagram {
     struct envelope envelope;
     size_t size;
     const uint8_t *bytes;
+};
+
+struct datagram_in_transit {
+    struct datagram datagram;
+    struct network_name name;
 };
 
 static struct inet destination_of(const struct datagram *datagram)
@@ -134,15 +139,21 @@ void datagram_deliver(struct computer *computer, struct inet from, struct inet t
 
 void datagram_item(struct linux_model *model, const struct octo_item *item)
 {
-    struct datagram *const datagram = (struct datagram *)(uintptr_t)item->token;
+    struct datagram_in_transit *const copy = (struct datagram_in_transit *)(uintptr_t)item->token;
+    const struct datagram *const datagram = &copy->datagram;
 
     datagram->sender->datagrams_in_transit--;
     if (is_reachable(datagram->sender, datagram->receiver)) {
         model->world->events++;
+        trace_arrives(model->world, copy->name);
         traffic_trace(datagram->receiver, datagram->sender, true, "datagram", datagram->size);
         datagram_arrive(datagram);
+    } else {
+        const bool is_cut =
+            network_parts(model->world, datagram->sender->actor, datagram->receiver->actor);
+        trace_dropped(model->world, copy->name, is_cut ? DROP_CUT_OFF : DROP_NODE_DOWN);
     }
-    model_free(model, datagram);
+    model_free(model, copy);
 }
 
 /* ---- Sending --------------------------------------------------------------------------------- */
@@ -151,12 +162,12 @@ static void copy_launch(const struct datagram *datagram, struct octo_key *key)
 {
     struct linux_model *const model = datagram->sender->model;
     struct octo_world *const world = model->world;
-    struct datagram *const copy = model_alloc(model, sizeof *copy + datagram->size);
+    struct datagram_in_transit *const copy = model_alloc(model, sizeof *copy + datagram->size);
     const octo_time_ns late = network_late(world, key, (uint32_t)datagram->size);
 
     datagram->sender->datagrams_in_transit++;
-    *copy = *datagram;
-    copy->bytes = memcpy(copy + 1, datagram->bytes, datagram->size);
+    *copy = (struct datagram_in_transit){*datagram, network_name(world)};
+    copy->datagram.bytes = memcpy(copy + 1, datagram->bytes, datagram->size);
     key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;
     const uint64_t name = octo_key_hash(0, key);
     const octo_time_ns latency =
@@ -182,10 +193,13 @@ static void datagram_carry(const struct datagram *datagram)
     uint64_t bits;
 
     octo_assert(datagram->receiver != sender);
+    if (sender->node != 0 && datagram->receiver->node != 0)
+        network_name_next(world);
     traffic_trace(sender, datagram->receiver, false, "datagram", datagram->size);
     if (network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key),
                              &bits)) {
         record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, datagram->size);
+        (void)network_name_take(world);
         return;
     }
     const bool twice = network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
@@ -194,6 +208,7 @@ static void datagram_carry(const struct datagram *datagram)
         record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, key.actor, key.target, datagram->size);
     for (key.attempt = 0; key.attempt <= twice; key.attempt++)
         copy_launch(datagram, &key);
+    (void)network_name_take(world);
 }
 
 /* The network passes it only to computers that have a receiver for it now. */
