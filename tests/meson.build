@@ -506,6 +506,10 @@ test('octo-sim', python, args: [runner, files('cli/test_octo_sim.py'), octo_sim]
   kwargs: usual)
 test('view-page', python, args: [runner, files('view/test_page.py'), octo_view, octo_sim, octo_check], suite: ['view', 'linked'],
   kwargs: usual)
+test('view-truth', python, args: [runner, files('view/test_truth.py'), meson.project_build_root()],
+  depends: [octo_sim, primary_backup], suite: ['view', 'linked'], kwargs: usual)
+test('view-lists', python, args: [runner, files('view/test_lists.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_farm], suite: ['view', 'linked'], kwargs: usual)
 test('view-stories', python, args: [runner, files('view/test_stories.py'), octo_view], suite: 'view', kwargs: usual)
 test('view-plans', python, args: [runner, files('view/test_plans.py'), meson.project_build_root()], suite: ['view', 'linked'],
   depends: octo_sim, is_parallel: false, kwargs: usual)

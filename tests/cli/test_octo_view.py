@@ -4,41 +4,16 @@
 usage: test_octo_view.py PATH-TO-octo-view PATH-TO-octo-sim PATH-TO-octo-check PATH-TO-octo-farm
        [unittest arguments]
 """
-import base64
 import gzip
 import json
 import re
 import sqlite3
-import struct
 import unittest
 
+from diagram import NONE, Page
 from harness import ROOT, FolderCase, execute, take_paths
 
 VIEW, SIM, CHECK, FARM = take_paths(4)
-TYPES = {"u8": "B", "u32": "I", "f64": "d"}
-NONE = 0xffffffff
-
-
-class Page:
-    """The data of a page, as its scripts read them."""
-
-    def __init__(self, text):
-        found = re.findall(r'<script id="run" type="text/plain">([A-Za-z0-9+/=]+)</script>', text)
-        assert len(found) == 1, "one run a page"
-        data = base64.b64decode(found[0], validate=True)
-        size, = struct.unpack_from("<I", data)
-        self.head = json.loads(data[4:4 + size])
-        self.start = 4 + size
-        self.data = data
-        assert self.start % 8 == 0
-
-    def __getitem__(self, name):
-        array = self.head["arrays"][name]
-        assert array["at"] % 8 == 0
-        return struct.unpack_from(f"<{array['count']}{TYPES[array['type']]}", self.data, self.start + array["at"])
-
-    def words(self, kind, name):
-        return [self.head["words"][kind][number] for number in self[name]]
 
 
 class Runs(FolderCase):
@@ -111,7 +86,7 @@ class Runs(FolderCase):
 
     def test_traces_without_names_of_messages(self):
         trace = execute(SIM, "--seed", 7, "--faults", "all", "--ops", 200, "--trace", "-").stdout
-        old = re.sub(r" sent=\d+\.\d+$", "", trace, flags=re.M)
+        old = re.sub(r"^.* - (format|dropped|ends|resumes|counts) .*\n| sent=\d+\.\d+$", "", trace, flags=re.M)
         pages = [Page(execute(VIEW, "-", input=text).stdout) for text in (trace, old)]
         counts = [page.words("fate", "message.fate").count("arrived") for page in pages]
         self.assertLess(abs(counts[0] - counts[1]), counts[0] / 50 + 1)

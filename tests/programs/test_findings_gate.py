@@ -117,7 +117,7 @@ class Gate(Findings):
             (defect,) = self.find("1..1")
             self.assertEqual((defect["number"], defect["status"], self.folder / defect["plan"]), (1, "open", home / "failure.plan"))
             self.assertIn(name, self.notes)
-        self.assertIn('href="see%20%22%2312%22/report.md"', (self.folder / "found/index.html").read_text())
+        self.assertIn('href="see%20%22%2312%22/run.html"', (self.folder / "found/index.html").read_text())
         self.parts()
         (home / "failure.plan").write_text("<<<<<<< HEAD\n")
         self.assertEqual(self.statuses(status=4), ["unverified"])

@@ -92,7 +92,7 @@ class Browser:
 
     def open(self, path, hash=""):
         self.call("Page.navigate", url="about:blank")
-        self.call("Page.navigate", url=pathlib.Path(path).resolve().as_uri() + hash)
+        self.call("Page.navigate", url=(path if str(path).startswith("http:") else pathlib.Path(path).resolve().as_uri()) + hash)
         self.wait("document.readyState === 'complete'")
         self.frame()
 
@@ -123,6 +123,14 @@ class Browser:
         self.mouse("mousePressed", x, y, button="left", buttons=1, clickCount=1)
         self.mouse("mouseReleased", x, y, button="left", clickCount=1)
         self.frame()
+
+    def click_on(self, expression):
+        """Scrolls to an element, and clicks it."""
+        self.click(*self.run(f"""((one) => {{
+            one.scrollIntoView({{block: 'center', behavior: 'instant'}});
+            const {{x, y, width, height}} = one.getClientRects()[0];
+            return [x + width / 2, y + height / 2];
+        }})({expression})"""))
 
     def touch(self, kind, *points):
         """Fingers at these points: touchStart, touchMove, touchEnd (none)."""

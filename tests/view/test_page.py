@@ -6,6 +6,7 @@ usage: test_page.py OCTO_VIEW OCTO_SIM OCTO_CHECK [unittest's arguments]
 What a picture shows is compared as words (tests/view/*.shapes), which OCTO_VIEW_UPDATE=1 writes anew.
 OCTO_VIEW_PICTURES=DIR keeps screenshots.
 """
+import collections
 import json
 import pathlib
 import re
@@ -21,6 +22,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 EPISODES = HERE.parent / "golden"
 HISTORIES = HERE.parent / "histories"
 MARKUP = "</script><img/src=x/onerror=document.title=1>"
+CTRL = 2  # as DevTools numbers it
 VIEW = SIM = CHECK = None
 
 
@@ -225,6 +227,144 @@ class Page(unittest.TestCase):
         done = subprocess.run([SIM, *self.texts("#stop")[0].split()[1:], "--json"], capture_output=True, check=True)
         self.assertEqual(json.loads(done.stdout)["events"], int(trace.read_text().splitlines()[400].split()[0]))
 
+    def servers(self, hash=""):
+        """A run of servers with many faults, and its trace."""
+        trace = self.simulate("--seed", "42", "--nodes", "5", "--ops", "300")
+        if not trace.with_suffix(".html").exists():
+            self.make(trace)
+        self.open(trace.with_suffix(".html"), hash)
+        return trace.read_text().split("\n")
+
+    def arrows(self):
+        return self.browser.run("page.model.sent.flatMap(({rows}) => [...rows])"
+                                ".map((row) => [page.run.tables.message.sent_line[row], thingText(page.model, THING.message, row)])")
+
+    def test_equal_messages_keep_their_own_outcomes(self):
+        lines = self.servers("#find=pre-vote&only=1")
+        self.browser.wait("page.model.only !== null")
+        arrows, sends, wanted = dict(self.arrows()), collections.defaultdict(list), {}
+        for at, (event, time, _, _, _, kind, *rest) in enumerate(map(str.split, lines[:-1])):
+            if kind == "send" and rest[0] != "n0":
+                sends[event].append(at)
+            elif kind in ("message", "dropped"):
+                event, number = rest[-1].removeprefix("sent=").split(".")
+                sent = sends[event][int(number) - 1]
+                wanted[sent] = (float(time) - float(lines[sent].split()[1])) / 1000 if kind == "message" else rest[0]
+        unsent, tricky = set(), 0
+        for at, text in sorted(arrows.items()):
+            if wanted.get(at) == "unsent":
+                self.assertRegex(text, ": never sent$")
+                unsent.add(lines[at][26:29] + lines[at][36:])
+            elif isinstance(wanted.get(at), float) and wanted[at] < 1000:
+                self.assertAlmostEqual(float(re.search(r"arrived after (\S+) ms", text)[1]), wanted[at], delta=0.001)
+                tricky += lines[at][26:29] + lines[at][36:] in unsent
+        self.assertGreater(tricky, 0, "a message arrives whose text is that of an earlier one that was never sent")
+
+    def test_faults_last_as_long_as_they_did_and_counts_are_the_summarys(self):
+        lines = self.servers()
+        while self.texts("#story button"):
+            self.browser.run("document.querySelector('#story button').click()")
+        told = dict(self.browser.run("[...document.querySelectorAll('#story a')].map((one) => [one.hash, one.textContent])"))
+        partitions = [at for at, line in enumerate(lines) if re.search(" fault    partition-(?!stays)", line)]
+        self.assertGreater(len(partitions), 3)
+        for at in partitions:
+            began = float(lines[at].split()[1])
+            end, = (float(line.split()[1]) for line in lines if " ends     partition" in line and line.endswith(f"={round(began * 1000)}"))
+            number, unit = re.search(r", for (\S+) (m?s)$", told[f"#line={at}"]).groups()
+            self.assertAlmostEqual(float(number) * (1e6 if unit == "s" else 1e3), end - began, delta=501)
+        self.servers()
+        run = json.loads(subprocess.run([SIM, "--seed", "42", "--nodes", "5", "--ops", "300", "--json"], capture_output=True).stdout)
+        self.assertRegex(self.texts("#counts")[0], f"{run['acked']} acknowledged, {run['failed']} failed, {run['unknown']} with an "
+                                                   "unknown outcome. The plot counts requests")
+        first, more = re.match(r"(\d+) elections(?:, and (\d+) more)?", self.texts("#elections")[0]).groups()
+        self.assertEqual(int(first), run["elections"])
+        self.assertEqual(sum(" is elected" in text for text in self.texts("#story a")), run["elections"] + int(more or 0))
+
+    def open_rows(self, *rows):
+        trace = pathlib.Path(self.folder.name) / "rows.trace"
+        trace.write_text("".join(f"{event:8} {1000 * time:13}.000 {rest}\n" for event, (time, rest) in enumerate(rows, 1)))
+        self.open(self.make(trace, "--whole"))
+        return self.browser.run(shapes.SHAPES)
+
+    def test_a_disk_waits_only_until_its_operation_ends(self):
+        self.open_rows((0, "n1 F    1 boot     incarnation=1"), (0, "-- -     - format   2"), (1, "n1 F    1   disk   #7 sync main.1"),
+                       (2, "-- -     - ends     io n1 operation=7"), (100, "n1 F    1   disk   #8 sync main.1"),
+                       (150, "-- -     - ends     io n1 up-to=5"), (900, "n1 F    1 boot     incarnation=2"),
+                       (1500, "n1 F    1 fault    kill detail=2"))
+        self.assertEqual([text for text in self.texts("#story span") if "disk" in text], ["n1: disk-waits, for 50 ms"])
+
+    def test_a_spare_is_off_and_programs_have_no_terms(self):
+        shown = self.open_rows((0, "-- -     - programs nodes=3 clients=1"), (0, "n1 F    0 boot     incarnation=1"),
+                               (0, "-- -     - format   2"), (500, "n2 -     - fault    clock-step detail=1"),
+                               (900, "n1 L    0 leader   is the leader"), (2000, "n1 L    0 log      ready"))
+        self.assertEqual([shape for shape in shown if shape.startswith("state")],
+                         [f"state: {text}" for text in ("n1 runs", "n1 is leader", "n2 is off", "n3 is off")])
+        self.assertEqual(self.browser.run("page.plot.periods.map(({from, to}) => to - from)"), [0], "a jump has no length")
+
+    def test_the_story_leads_to_the_diagram_and_the_wheel_scrolls(self):
+        self.servers()
+        run = self.browser.run
+        self.browser.key("0")
+        self.browser.click_on("[...document.querySelectorAll('#story a')].find((one) => one.textContent.includes('elected'))")
+        top, bottom = run("(({top, bottom}) => [top, bottom])(page.canvas.getBoundingClientRect())")
+        self.assertTrue(-1 <= top < bottom <= 801, (top, bottom))
+        self.assertIn("elected", run("thingText(page.model, THING.mark, page.frame.shapes.row[page.shapeOf(page.line)])"))
+        before, scrolled = self.sight(), run("scrollY")
+        self.assertLess(before[1] - before[0], run("page.run.end") / 10)
+        self.browser.mouse("mouseWheel", 600, (top + bottom) / 2, deltaX=0, deltaY=120)
+        self.browser.wait(f"scrollY > {scrolled}")
+        self.assertEqual(self.sight(), before)
+
+    def test_a_word_hides_and_a_kind_is_exact(self):
+        self.servers()
+        everything = [text for _, text in self.arrows()]
+        self.browser.key("/")
+        self.browser.call("Input.insertText", text="-append")
+        self.browser.key("Enter", "\r")
+        self.browser.wait("page.model.only !== null")
+        self.assertEqual([text for _, text in self.arrows()], [text for text in everything if "append" not in text])
+        self.browser.run("element('query').value = ''; element('kind').value = 'vote-request'; "
+                         "element('kind').dispatchEvent(new Event('change'))")
+        self.browser.wait(f"page.model.sent.reduce((sum, {{rows}}) => sum + rows.length, 0) === {sum(' vote-request' in text for text in everything)}")
+        self.assertEqual({text.split()[3] for _, text in self.arrows()}, {"vote-request,"})
+
+    def test_the_logs_have_the_faults_and_take_keys(self):
+        self.open_programs()
+        run, key = self.browser.run, self.browser.key
+        run("element('log-warnings').focus()")
+        while run("document.activeElement.tagName") != "A":
+            key("Tab")
+        first = run("document.activeElement.hash")
+        self.assertTrue(run("element('log-lines').contains(document.activeElement)"))
+        key("ArrowDown")
+        second = run("document.activeElement.hash")
+        self.assertGreater(int(second[6:]), int(first[6:]))
+        key("Enter", "\r")
+        self.browser.wait(f"page.line === {second[6:]}")
+        key("End")
+        self.assertIn("tick 1999", run("document.activeElement.textContent"))
+        run("element('log-query').focus()")
+        self.browser.call("Input.insertText", text="kill")
+        self.assertEqual(self.texts("#log-lines span"), ["fault kill"])
+
+    def test_the_address_has_the_whole_view(self):
+        self.open_programs()
+        run = self.browser.run
+        state = """[...['even', 'log-warnings'].map((id) => element(id).checked), ...['log-query', 'log-node'].map((id) => element(id).value),
+            page.model.clock.even, element('log-lines').textContent, page.plot.series.map(({shown}) => shown), Math.round(page.frame.from)]"""
+        plain = run(state)
+        run("element('even').click(); element('log-warnings').click(); element('series').children[1].click(); "
+            "element('log-node').value = '2'; element('log-query').focus()")
+        self.browser.call("Input.insertText", text="drops & -x")
+        self.browser.wait("location.hash.includes('logs=drops')")
+        chosen, address = run(state), run("location.hash")
+        self.assertEqual(chosen[:5], [False, True, "drops & -x", "2", False])
+        self.open(pathlib.Path(self.folder.name) / "programs.html", address)
+        self.assertEqual(run(state), chosen)
+        run("location.hash = 'from=0&to=1000000'")
+        self.browser.wait("element('log-query').value === ''")
+        self.assertEqual(run(state)[:5], plain[:5])
+
     def test_episodes(self):
         for name in ("figure-8", "election", "log-repair", "split-vote", "read-deposed-leader"):
             with self.subTest(name):
@@ -243,11 +383,11 @@ class Page(unittest.TestCase):
         middle = (box[0] + box[2] / 2, box[1] + box[3] / 2)
         time = run(f"page.frame.time({box[2] / 2})")
         for _ in range(8):
-            self.browser.mouse("mouseWheel", *middle, deltaX=0, deltaY=-200)
+            self.browser.mouse("mouseWheel", *middle, deltaX=0, deltaY=-200, modifiers=CTRL)
         self.browser.frame()
         self.browser.frame()
         near = self.sight()
-        self.assertLess(near[1] - near[0], (whole[1] - whole[0]) / 4, "the wheel goes closer")
+        self.assertLess(near[1] - near[0], (whole[1] - whole[0]) / 4, "the wheel with Ctrl goes closer")
         self.assertAlmostEqual(run(f"page.frame.time({box[2] / 2})"), time, delta=(near[1] - near[0]) / 20)
         self.browser.mouse("mousePressed", *middle, button="left", buttons=1)
         self.browser.mouse("mouseMoved", middle[0] - 200, middle[1], button="left", buttons=1)
@@ -300,7 +440,7 @@ class Page(unittest.TestCase):
         self.browser.wait("page.line !== NONE")
         found = self.browser.run("[...page.found]")
         self.assertTrue(found)
-        self.assertEqual(found, [at for at, line in enumerate(text) if "n2 " in line and "vote-request" in line])
+        self.assertEqual(found, [at for at, line in enumerate(text) if "n2 " in line and " vote-request" in line])
         everything = self.browser.run("page.model.sent.reduce((sum, list) => sum + list.rows.length, 0)")
         self.browser.run("element('only').click()")
         self.browser.wait("page.model.only !== null")
@@ -336,7 +476,7 @@ class Page(unittest.TestCase):
         start, end = self.sight()
         self.assertEqual(self.browser.run("page.line"), 400)
         self.browser.key("+")
-        self.browser.wait("Math.abs(new URLSearchParams(location.hash.slice(1)).get('from') - page.frame.from) < 1")
+        self.browser.wait("Math.abs(new URLSearchParams(location.hash.slice(1)).get('to') - page.frame.to) < 1")
         address = self.browser.run("location.hash")
         before = self.sight()
         self.assertLess(before[1] - before[0], end - start)
