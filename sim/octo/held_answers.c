@@ -8,6 +8,7 @@
  * as soon as they have their answer. */
 #include "sim/faults/exempt.h"
 #include "sim/octo/replicas.h"
+#include "sim/world/trace_ends.h"
 
 #define RESTARTS_MAX 3u
 
@@ -46,9 +47,12 @@ const struct octo_event *held_answer_exchange(struct octo_world *world, octo_nod
     *held = (struct held_answer){.began = replica->began, .size = size};
     memcpy(held->bytes, event->message.bytes, size);
     restart_consider(world, id);
-    if (octo_message_decode(delivery->answer.bytes, delivery->answer.size, cluster, &old) !=
-            OCTO_ERR_OK ||
-        old.from != message.from || old.to != message.to || old.term != message.term)
+    const bool replaces = octo_message_decode(delivery->answer.bytes, delivery->answer.size,
+                                              cluster, &old) == OCTO_ERR_OK &&
+                          old.from == message.from && old.to == message.to &&
+                          old.term == message.term;
+    trace_arrival_hold(world, id, name.type == OCTO_MESSAGE_LOG_END, replaces);
+    if (!replaces)
         return event;
     harms_link(world, octo_oracles_node(replicas->oracles, message.from), id,
                world->now + 2 * replicas->config.heartbeat_ns);

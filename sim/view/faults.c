@@ -376,7 +376,7 @@ bool faults_ended(struct view *view, const struct parts *parts, uint32_t line)
     const bool resumes = text_is(parts->word, "resumes");
     uint64_t began_ns = 0;
 
-    if (text_is(kind, "io"))
+    if (text_is(kind, "io") || text_is(kind, "process"))
         return id == 0 || io_ended(view, parts, id, line);
     (void)text_number(parts->detail, "began-ns", &began_ns);
     const uint64_t began_us = began_ns / 1000;

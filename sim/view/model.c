@@ -81,6 +81,8 @@ static bool state_set(struct view *view, uint8_t id, char role, uint64_t term, d
 {
     struct node *const node = &view->nodes[id];
     struct state_row *const states = view->states.rows; /* NULL: there is none yet */
+    if (role == '-' && view->of_programs && !node->in_service)
+        role = 'O';
     if (states != NULL && node->state != VIEW_NONE) {
         struct state_row *const state = &states[node->state];
         if (state->role == (uint8_t)role && state->term == (double)term)
@@ -111,11 +113,8 @@ static bool state_take(struct view *view, const struct parts *parts, uint32_t li
     if (node->state == VIEW_NONE && parts->time > 0 && view->is_exact &&
         !state_set(view, parts->node, 'O', 0, 0, line))
         return false;
-    if (parts->what == WHAT_FAULT || (parts->role == '-' && !node->has_run && view->of_programs))
-        return node->state != VIEW_NONE ||
-               state_set(view, parts->node, parts->role == '-' && view->of_programs ? 'O' : '-', 0,
-                         parts->time, line);
-    node->has_run = true;
+    if (parts->what == WHAT_FAULT)
+        return node->state != VIEW_NONE || state_set(view, parts->node, '-', 0, parts->time, line);
     const struct state_row *const before =
         node->state == VIEW_NONE ? NULL : (struct state_row *)view->states.rows + node->state;
     const bool led = before != NULL && before->role == 'L' && before->term == (double)parts->term;
@@ -141,6 +140,7 @@ static bool boot(struct view *view, const struct parts *parts, uint32_t line)
     struct node *const node = &view->nodes[parts->node];
     view_line_at(view, line)->cause = node->crash;
     node->crash = VIEW_NONE;
+    node->in_service = true;
     return mark_add(view, "boot", parts->node, parts->time, line);
 }
 
@@ -278,6 +278,11 @@ static bool server_mark(struct view *view, const struct parts *parts, uint32_t l
         view->marks.count--;
     if (text_is(parts->word, "programs") && text_number(parts->detail, "nodes", &nodes))
         view->planned_nodes = nodes < VIEW_NODES ? (uint32_t)nodes : 0;
+    if (text_is(parts->word, "spare") && text_is(parts->detail, "is taken out of service")) {
+        view->nodes[parts->node].in_service = false;
+        if (!state_take(view, parts, line))
+            return false;
+    }
     if (text_is(parts->word, "holds"))
         faults_held(view, parts);
     view->of_programs |= text_is(parts->word, "programs");
@@ -305,6 +310,19 @@ static bool is_aside(const struct parts *parts)
             text_is(parts->word, "resumes") || text_is(parts->word, "format"));
 }
 
+/* A process may end without a fault. A node that has halted is shown as that until it starts. */
+static bool process_ended(struct view *view, const struct parts *parts, uint32_t line)
+{
+    struct text words = parts->detail;
+    const bool is_process = text_is(text_word(&words), "process");
+    const uint8_t id = text_node(text_word(&words));
+    const uint32_t state = view->nodes[id].state;
+
+    return !is_process || state == VIEW_NONE ||
+           ((const struct state_row *)view->states.rows)[state].role == 'H' ||
+           state_set(view, id, '-', 0, parts->time, line);
+}
+
 static bool aside_take(struct view *view, const struct parts *parts, uint32_t line)
 {
     if (text_is(parts->word, "format"))
@@ -312,7 +330,7 @@ static bool aside_take(struct view *view, const struct parts *parts, uint32_t li
     else if (text_is(parts->word, "dropped"))
         messages_dropped(view, parts, line);
     else
-        return faults_ended(view, parts, line);
+        return faults_ended(view, parts, line) && process_ended(view, parts, line);
     return true;
 }
 

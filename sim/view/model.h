@@ -248,7 +248,7 @@ struct node {
     uint32_t waits; /* the last band of its disk; VIEW_NONE: none */
     uint64_t term;  /* the term on its disk; `vote` is the vote there */
     uint8_t vote;
-    bool has_run;
+    bool in_service; /* Otherwise a node of programs is off rather than down. */
     struct pending pending[PENDING];
 };
 

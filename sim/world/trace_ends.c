@@ -21,7 +21,7 @@ struct trace_ends {
     uint32_t drop_count;
     struct network_name listed; /* the last message that a step has listed */
     uint32_t settled;           /* So many of that step's messages are sent or dropped. */
-    struct network_name arriving;
+    struct network_name arriving, held[OCTO_SIM_NODES_MAX + 1][2];
 
     struct period periods[PERIODS_MAX];
     uint32_t period_count;
@@ -113,6 +113,16 @@ void trace_arrival_add(const struct octo_world *world, struct text_line *line)
 {
     text_add_name(line, trace_ends_of(world)->arriving);
     trace_ends_of(world)->arriving = (struct network_name){};
+}
+
+void trace_arrival_hold(const struct octo_world *world, octo_node_id id, bool slot, bool replaces)
+{
+    struct trace_ends *const ends = trace_ends_of(world);
+    const struct network_name earlier = ends->held[id][slot];
+
+    ends->held[id][slot] = ends->arriving;
+    if (replaces)
+        trace_arrives(world, earlier);
 }
 
 /* ---- Faults ---------------------------------------------------------------------------------- */
@@ -252,7 +262,8 @@ static void disks_write(const struct octo_world *world, struct trace_ends *ends)
     ends->completing = 0;
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (ends->released[id] != 0)
-            text_aside(world, world->now, "ends", "io n%u up-to=%" PRIu64, id, ends->released[id]);
+            text_aside(world, world->now, "ends", "%s n%u up-to=%" PRIu64,
+                       world->hosts[id].up ? "io" : "process", id, ends->released[id]);
         ends->released[id] = 0;
     }
 }

@@ -35,6 +35,10 @@ void trace_sent(const struct octo_world *world, struct network_name name);
 void trace_arrives(const struct octo_world *world, struct network_name name);
 void trace_arrival_add(const struct octo_world *world, struct text_line *line);
 
+/* trace_arrival_hold keeps the name of the arriving message in one of a node's two slots. If the
+ * message that was kept there `replaces` it, that one arrives instead. */
+void trace_arrival_hold(const struct octo_world *world, octo_node_id id, bool slot, bool replaces);
+
 /* ---- Faults ---------------------------------------------------------------------------------- */
 
 struct fault_period {

@@ -296,10 +296,11 @@ class Page(unittest.TestCase):
     def test_a_spare_is_off_and_programs_have_no_terms(self):
         shown = self.open_rows((0, "-- -     - programs nodes=3 clients=1"), (0, "n1 F    0 boot     incarnation=1"),
                                (0, "-- -     - format   2"), (500, "n2 -     - fault    clock-step detail=1"),
-                               (900, "n1 L    0 leader   is the leader"), (2000, "n1 L    0 log      ready"))
+                               (900, "n1 L    0 leader   is the leader"), (1500, "n1 L    0 spare    is taken out of service"),
+                               (1600, "n1 -     - exit     status 0"), (2000, "-- -     - final    reads"))
         self.assertEqual([shape for shape in shown if shape.startswith("state")],
-                         [f"state: {text}" for text in ("n1 runs", "n1 is leader", "n2 is off", "n3 is off")])
-        self.assertEqual(self.browser.run("page.plot.periods.map(({from, to}) => to - from)"), [0], "a jump has no length")
+                         [f"state: {text}" for text in ("n1 runs", "n1 is leader", "n1 is off", "n2 is off", "n3 is off")])
+        self.assertEqual(self.browser.run("page.plot.periods.map(({from, to}) => to - from)"), [0, 0], "a jump has no length")
 
     def test_the_story_leads_to_the_diagram_and_the_wheel_scrolls(self):
         self.servers()

@@ -24,6 +24,7 @@ Band = collections.namedtuple("Band", "kind begin end line node links")
 LINE = re.compile(r" *\d+ +([\d.]+) (?:n(\d+)|--) (\S) +\S+ ( *\S+) *(.*)")
 PERMANENT = re.compile("node-|partition-stays|disk-(hung|dead|crawls|stays-full)|clock-runs-away")
 CRASH = re.compile("power-loss|kill|crash-at-io")
+HELD = re.compile("read-index-response|log-end")  # The simulator may deliver an earlier one again in its place.
 STEPS = "steps:\n" + "".join(f"  - at {step}\n" for step in (
     "300ms cut n1 from n2 until 700ms", "400ms cut n3 from n2", "500ms slow the disk of n2 until 800ms", "900ms heal all"))
 # Each node sends the same bytes again and again, over TCP and UDP.
@@ -90,9 +91,10 @@ class Truth(Case):
         self.seen |= {fate for fate, _ in rows}
         for kind, column in ("  send", "sent_line"), ("message", "arrived_line"):
             self.assertEqual(set(page[f"message.{column}"]) - {NONE},
-                             {at for at, line in enumerate(lines) if line.kind == kind and re.match("n[1-9]|damaged", line.text)})
+                             {at for at, line in enumerate(lines) if line.kind == kind and re.match(r"n[1-9]|(n0 )?damaged", line.text)})
         dropped = {cause: lines[at].time for at, cause in enumerate(page["line.cause"]) if lines[at].kind == "dropped"}
         copied = {cause for at, cause in enumerate(page["line.cause"]) if "message-duplicated" in lines[at].text}
+        copied |= {sent for _, (sent, *_) in rows if HELD.search(lines[sent].text)}
         last_heard = {(sender, receiver): lines[sent].time for _, (sent, arrived, sender, receiver) in rows if arrived != NONE}
         for fate, (sent, arrived, sender, receiver) in rows:
             where = f"{fate}: {lines[sent]}"
@@ -130,7 +132,8 @@ class Truth(Case):
                 ends = calms
             elif band.kind == "pause":
                 ends = [detail] + [line.time for line in later if line.node == band.node and (
-                    line.kind in ("boot", "  exit", "exit") or line.kind == "fault" and CRASH.match(line.text))]
+                    line.kind in ("boot", "  exit", "exit") or line.kind == "fault" and CRASH.match(line.text))
+                    or line.text.startswith(f"process n{band.node} ")]
                 self.assertEqual([line for line in later if line.node == band.node and band.begin < line.time < band.end
                                   and line.kind in ("timer", "disk", "request")], [], band)
             elif band.kind.startswith("partition"):

@@ -97,7 +97,9 @@ function drawStateWords({frame, pen, colors, slots}, row, x, end, y) {
     const role = programs && letter === 'F' ? 'runs' : roleText(state.role[row]);
     const term = programs || /[-SHO]/.test(letter) ? '' : ` ${state.term[row]}`;
     const bold = letter === 'L' || letter === 'C';
-    const text = [role + term, letter + term].find((words) => room >= textWidth(words, 11) * (bold ? BOLD : 1)) ?? '';
+    const text = (programs ? [ role ] : [ role + term, letter + term ])
+                     .find((words) => room >= textWidth(words, 11) * (bold ? BOLD : 1)) ??
+                 '';
     if (text === '' || text === '-' || beside && !slots.take(y - 8, from, from + textWidth(text, 11)))
         return;
     const high = beside ? y - 8 : y - 0.5;

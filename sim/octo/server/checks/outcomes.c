@@ -144,6 +144,8 @@ static void sent_text(struct octo_world *world, const struct octo_outcome_comman
         const size_t size = plan_command_text(world, world->machine, kv, words);
         memcpy(text + 3, words, octo_min_u64(size, GUARD_TEXT_BYTES));
     }
+    for (char *at = text; (at = strchr(at, '\n')) != NULL;) /* A value may have any bytes. */
+        *at = ' ';
     text_request(world, command->node, "sends", "c%u operation=%u connection=%u%s%s",
                  command->client - 1, command->operation, command->connection,
                  command->stale ? " stale" : "", text);
