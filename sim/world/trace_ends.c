@@ -215,10 +215,10 @@ static void windows_follow(const struct octo_world *world, struct trace_ends *en
 }
 
 /* Writes the ends in the order of their times. */
-static void periods_write(const struct octo_world *world, struct trace_ends *ends,
-                          octo_time_ns next_ns)
+void trace_expiries_write(const struct octo_world *world, octo_time_ns next_ns)
 {
-    windows_follow(world, ends);
+    struct trace_ends *const ends = trace_ends_of(world);
+
     while (ends->period_count > 0) {
         struct period *first = ends->periods, *const stop = first + ends->period_count;
         for (struct period *at = first + 1; at < stop; at++)
@@ -270,7 +270,7 @@ static void disks_write(const struct octo_world *world, struct trace_ends *ends)
 
 /* ---- Between items --------------------------------------------------------------------------- */
 
-void trace_ends_write(struct octo_world *world, octo_time_ns next_ns)
+void trace_ends_write(const struct octo_world *world)
 {
     struct trace_ends *const ends = trace_ends_of(world);
 
@@ -280,5 +280,6 @@ void trace_ends_write(struct octo_world *world, octo_time_ns next_ns)
     trace_arrives(world, (struct network_name){});
     drops_write(world, ends);
     disks_write(world, ends);
-    periods_write(world, ends, next_ns);
+    windows_follow(world, ends);
+    trace_expiries_write(world, world->now);
 }

@@ -11,8 +11,10 @@
 struct trace_ends *trace_ends_create(struct octo_arena *arena); /* nullptr if the arena is full */
 struct trace_ends *trace_ends_of(const struct octo_world *world);
 
-/* trace_ends_write writes what the last item has ended, and what expires up to the next one. */
-[[gnu::cold]] void trace_ends_write(struct octo_world *world, octo_time_ns next_ns);
+/* These need a watcher. trace_ends_write writes what the last item has ended, and
+ * trace_expiries_write what ends by itself up to the time of the next one. */
+[[gnu::cold]] void trace_ends_write(const struct octo_world *world);
+[[gnu::cold]] void trace_expiries_write(const struct octo_world *world, octo_time_ns next_ns);
 
 /* ---- Messages -------------------------------------------------------------------------------- */
 

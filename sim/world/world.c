@@ -264,13 +264,15 @@ static void world_advance(struct octo_world *world)
     }
     octo_assert(item.time >= world->now);
     if (text_watched(world))
-        trace_ends_write(world, item.time);
+        trace_expiries_write(world, item.time);
     sampler_advance(world, item.time);
     world->now = item.time;
     world->events_before = world->events;
     if (world->plan != NULL)
         plan_time_reached(world);
     world_dispatch(world, &item);
+    if (text_watched(world) && !world->over)
+        trace_ends_write(world);
 }
 
 /* Steps until the run is over, event `until` has been reached, or `items` items have been handled.

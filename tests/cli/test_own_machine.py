@@ -362,7 +362,7 @@ class FatalBugs(FolderCase):
             done = run(fault, *words, "--trace", "-", "--html", self.page, OWN_AT="390")
             event = re.search(r"broken: machine at event (\d+)", done.stderr).group(1)
             before = run("", *words, "--trace", "-", "--until", str(int(event) - 1)).stdout
-            before = before[:before.rindex("\n", 0, before.rindex("--seed 3"))]
+            before = before[:before.rindex("\n", 0, before.rindex(" counts "))]
             self.assertGreater(len(before), 1 << 20)  # more than the stream's buffer
             self.assertTrue(done.stdout.startswith(before))
             self.assertLess(done.stdout.count("\n") - before.count("\n"), 60)

@@ -114,7 +114,7 @@ class Until(Debugging):
     def test_a_time_stops_octos_own_nodes(self):
         def trace(*words):
             lines = self.tool("octo-sim", "--seed", 1, "--ops", 20, "--trace", "-", *words, status=0).stdout.splitlines()
-            return [line for line in lines if not re.search(" (run|verdict) ", line)]
+            return [line for line in lines if not re.search(" (counts|run|verdict) ", line)]
         whole = trace("--until", "failure")
         middle = int(float(whole[len(whole) // 2].split()[1]))
         self.assertEqual(trace("--until", f"{middle}us"), [line for line in whole if float(line.split()[1]) <= middle])
