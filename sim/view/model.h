@@ -40,7 +40,7 @@ struct map {
     struct map_slot {
         uint64_t key; /* 0: free */
         uint32_t row;
-    } * slots;
+    } *slots;
     uint32_t count, capacity;
 };
 
@@ -289,9 +289,9 @@ struct view {
     struct node nodes[VIEW_NODES];
     uint32_t node_count;
     uint32_t planned_nodes; /* of programs, including spares that never get a line */
-    uint32_t event_line; /* line of the event whose effects follow */
-    uint32_t send_line;  /* the first send of the event, as a row of messages */
-    uint32_t partition;  /* band of the last partition; VIEW_NONE: none */
+    uint32_t event_line;    /* line of the event whose effects follow */
+    uint32_t send_line;     /* the first send of the event, as a row of messages */
+    uint32_t partition;     /* band of the last partition; VIEW_NONE: none */
     uint32_t cutting[CUTTING_MAX], cutting_count;
     struct { /* the step whose faults follow, and those of its nodes that have had none */
         uint64_t step, nodes, from, left;

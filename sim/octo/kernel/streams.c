@@ -50,7 +50,7 @@ struct octo_streams {
     struct octo_transport_peer peers[OCTO_SIM_NODES_MAX];
     uint8_t secrets[OCTO_SIM_NODES_MAX + 1][OCTO_TRANSPORT_KEY_BYTES];
     struct host_endpoint hosts[OCTO_SIM_NODES_MAX + 1];
-    uint64_t dialed; /* connections so far */
+    uint64_t dialed;        /* connections so far */
     struct block_pool pool; /* for the message_list that each stream keeps */
 };
 
