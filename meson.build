@@ -32,6 +32,8 @@ xxhash = dependency('libxxhash')
 lz4 = dependency('liblz4')
 sodium = dependency('libsodium')
 yaml = dependency('yaml-0.1')
+# It demangles Rust's symbols. It is only an archive, and has no file for pkg-config.
+iberty = cc.find_library('iberty', has_headers: 'libiberty/demangle.h')
 manual = get_option('prefix') / get_option('datadir') / 'doc/octo' # messages name its pages
 
 # The layers, in order: each may use only those above it.

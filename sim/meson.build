@@ -491,9 +491,9 @@ subdir('view')
 subdir('history')
 # One archive that a user's program links to become a simulator (octo_sim_main).
 sim_lib = static_library('octo-sim', sim_sources, min_sources, common_sources, view_sources, builtin_tables,
-  dependencies: [yaml, lz4], include_directories: root,
+  dependencies: [yaml, lz4, iberty], include_directories: root,
   c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_MANUAL="@0@"'.format(manual)])
-sim = declare_dependency(link_with: sim_lib, dependencies: [oracle, vfs, server, kernel, yaml, lz4])
+sim = declare_dependency(link_with: sim_lib, dependencies: [oracle, vfs, server, kernel, yaml, lz4, iberty])
 subdir('foreign')
 subdir('programs')
 subdir('farm')

@@ -11,7 +11,7 @@
 # Exit status: 0 the hashes are equal; 77 a package is missing; anything else is a failure.
 set -eu
 libraries="liblz4-dev libsodium-dev libxxhash-dev libyaml-dev libsqlite3-dev libuv1-dev libjansson-dev
-    libexpat1-dev libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev"
+    libexpat1-dev libiberty-dev libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev"
 
 die() {
     echo "aarch64-hashes: $2" >&2

@@ -180,9 +180,10 @@ endif
 
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   unit_tests += {'policies': [programs_engine], 'episodes': [programs_engine]}
-  unit_tests += {'sites': [hook, kernel, common, declare_dependency(sources: files('../sim/programs/tracer/decode.c',
+  unit_tests += {'sites': [hook, kernel, common, iberty, declare_dependency(sources: files('../sim/programs/tracer/decode.c',
     '../sim/programs/tracer/sites.c', '../sim/programs/tracer/atomics.c') + elf_sources)]}
 endif
+unit_tests += {'rust_names': [hook, kernel, common, iberty, declare_dependency(sources: files('../sim/elf/rust_names.c'))]}
 unit_tests += {'fatal_line': [hook, kernel, common, declare_dependency(sources: fatal_line_sources + log_line_sources)]}
 
 if has_quic and shim_sources.length() > 0
@@ -197,7 +198,7 @@ optimized_units = ['history', 'image', 'limits', 'oracles_end', 'pile_model', 's
 # These test code that the simulator of programs uses. The others run with sanitizers in tools/check --long.
 sanitized_units = ['command', 'episodes', 'fatal_line', 'files', 'generated', 'history', 'history_bank', 'history_ops',
   'history_redelivery', 'history_removals', 'history_store',
-  'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario', 'search',
+  'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'rust_names', 'scenario', 'search',
   'sites', 'text', 'verdict', 'verify', 'view']
 sanitized_units += ['drills_clients', 'drills_forged', 'drills_kernel', 'drills_server'] # Their input is malformed.
 foreach name, needs : unit_tests

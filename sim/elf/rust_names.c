@@ -1,176 +1,184 @@
+/* libiberty demangles a symbol. This bounds its work, and shortens its text to a path. */
 #include "sim/elf/rust_names.h"
 
 #include "common/text/text.h"
+#include "sim/base/texts.h"
 
 #include <ctype.h>
+#include <libiberty/demangle.h>
+#include <setjmp.h>
+#include <stdint.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define DEPTH_MAX  32u
-#define HASH_BYTES 17u /* "h" and 16 digits end a symbol of the legacy scheme */
+constexpr size_t SYMBOL_BYTES = 8192; /* The rest of a symbol is ignored. */
+constexpr size_t TEXT_BYTES = 1024;
+/* References to earlier parts let a short symbol stand for terabytes of generic arguments. */
+constexpr size_t PRINTED_BYTES_MAX = 1 << 17;
 
-struct reader {
-    const char *at;
-    char *name;
-    size_t capacity;
-    unsigned depth;
+struct demangling {
+    const char *symbol;
+    char copy[SYMBOL_BYTES];
+    char text[TEXT_BYTES]; /* without generic arguments */
+    size_t size, printed;
+    size_t depth; /* within those arguments */
+    char previous;
+    jmp_buf escape;
 };
 
-static void name_add(const struct reader *reader, const char *text, size_t size)
+/* ---- Demangling ------------------------------------------------------------------------------ */
+
+/* libiberty does not call back while it counts the lifetimes of a binder, or decodes Punycode. So a
+ * large count of either gets an invalid tag. Within a name or a hash, that letter has no effect. */
+static void counts_limit(char *symbol)
 {
-    if (size > 0)
-        octo_append(reader->name, reader->capacity, "%s%.*s", reader->name[0] != '\0' ? "::" : "",
-                    (int)size, text);
-}
-
-static bool takes(struct reader *reader, char letter)
-{
-    const bool found = *reader->at == letter;
-
-    reader->at += found;
-    return found;
-}
-
-/* Reads a decimal length, and returns it if the symbol is that long. */
-static bool length_read(struct reader *reader, size_t *size)
-{
-    char *end;
-
-    if (!isdigit((unsigned char)*reader->at))
-        return false;
-    *size = 0;
-    if (!takes(reader, '0')) {
-        *size = strtoul(reader->at, &end, 10);
-        reader->at = end;
-    }
-    return strnlen(reader->at, *size) == *size;
-}
-
-/* ---- The legacy scheme: _ZN4core9panicking5panic17h0123456789abcdefE ------------------------- */
-
-/* A method of a trait begins with "_$LT$store..Log$u20$as$u20$...", of which the type is kept. */
-static void legacy_add(const struct reader *reader, const char *text, size_t size)
-{
-    const char *const end = text + size;
-
-    if (size > 5 && memcmp(text, "_$LT$", 5) == 0)
-        text += 5;
-    while (text < end) {
-        const size_t word = strcspn(text, ".$");
-        const size_t kept = word < (size_t)(end - text) ? word : (size_t)(end - text);
-        if (kept != 1 || *text != '_')
-            name_add(reader, text, kept);
-        if (text[kept] != '.')
-            return;
-        text += kept + 1;
+    for (char *at = symbol + 1; *at != '\0'; at++) {
+        const bool binds = *at == 'G' && (at[-1] == 'F' || at[-1] == 'D') &&
+                           isalnum((unsigned char)at[1]) && isalnum((unsigned char)at[2]);
+        if (binds || (*at == 'u' && strspn(at + 1, "0123456789") > 2))
+            *at = 'Z';
     }
 }
 
-static bool legacy_read(struct reader *reader)
+static void text_add(struct demangling *state, char letter)
 {
-    for (size_t size; length_read(reader, &size) && size > 0; reader->at += size) {
-        if (size == HASH_BYTES && reader->at[0] == 'h' && reader->at[size] == 'E')
-            return true;
-        legacy_add(reader, reader->at, size);
-    }
-    return false;
+    if (state->size + 1 < TEXT_BYTES)
+        state->text[state->size++] = letter;
 }
 
-/* ---- The scheme v0 (RFC 2603): _RNvNtCs1a2b_4core9panicking5panic ---------------------------- */
-
-static bool number_skip(struct reader *reader)
+/* A '<' at the start of a type opens "<Type as Trait>", and any other one opens arguments. The
+ * legacy scheme has no arguments after "::", but "<impl Trait for Type>". */
+static void letter_take(struct demangling *state, char letter)
 {
-    while (isalnum((unsigned char)*reader->at))
-        reader->at++;
-    return takes(reader, '_');
-}
+    const char previous = state->previous;
 
-static bool identifier_read(struct reader *reader, bool shown)
-{
-    size_t size;
-
-    if (takes(reader, 's') && !number_skip(reader))
-        return false;
-    (void)takes(reader, 'u');
-    if (!length_read(reader, &size) || (takes(reader, '_') && strnlen(reader->at, size) < size))
-        return false;
-    name_add(reader, reader->at, shown ? size : 0);
-    reader->at += size;
-    return true;
-}
-
-/* The grammar is recursive, and DEPTH_MAX bounds it. */
-static bool item_read(struct reader *reader, bool shown);
-
-static bool list_skip(struct reader *reader)
-{
-    while (!takes(reader, 'E')) {
-        if (!item_read(reader, false))
-            return false;
-    }
-    return true;
-}
-
-/* A method is named by the module of its `impl`. Function types and `dyn` end the name early. */
-static bool tagged_read(struct reader *reader, char tag, bool shown)
-{
-    switch (tag) {
-    case 'C':
-        return identifier_read(reader, shown);
-    case 'N':
-        return isalpha((unsigned char)*reader->at) && takes(reader, *reader->at) &&
-               item_read(reader, shown) && identifier_read(reader, shown);
-    case 'M':
-    case 'X':
-        return (!takes(reader, 's') || number_skip(reader)) && item_read(reader, shown) &&
-               item_read(reader, false) && (tag == 'M' || item_read(reader, false));
-    case 'Y':
-        return item_read(reader, false) && item_read(reader, shown);
-    case 'I':
-        return item_read(reader, shown) && list_skip(reader);
-    case 'T':
-        return list_skip(reader);
-    case 'B':
-    case 'L':
-        return number_skip(reader);
-    case 'K':
-        return takes(reader, 'p') || number_skip(reader);
-    case 'A':
-        return item_read(reader, false) && number_skip(reader);
-    case 'R':
-    case 'Q':
-        return (!takes(reader, 'L') || number_skip(reader)) && item_read(reader, false);
-    case 'S':
-    case 'P':
-    case 'O':
-        return item_read(reader, false);
-    default:
-        return islower((unsigned char)tag) != 0;
+    state->previous = letter;
+    if (letter == '>' && previous == '-')
+        return;
+    if (state->depth > 0) {
+        state->depth += letter == '<';
+        state->depth -= letter == '>';
+    } else if (letter != '<' || strchr("<&[( ", previous) != nullptr) {
+        text_add(state, letter);
+    } else {
+        state->depth = 1;
+        for (const char *at = "impl"; previous == ':' && state->symbol[1] == 'Z' && *at != '\0';)
+            text_add(state, *at++);
     }
 }
 
-/* Reads a path, a type or a generic argument. */
-static bool item_read(struct reader *reader, bool shown)
+static void piece_take(const char *piece, size_t size, void *context)
 {
-    if (*reader->at == '\0' || reader->depth == DEPTH_MAX)
-        return false;
-    reader->depth++;
-    const bool read = tagged_read(reader, *reader->at++, shown);
-    reader->depth--;
-    return read;
+    struct demangling *const state = context;
+    const uintptr_t offset = (uintptr_t)piece - (uintptr_t)state->copy;
+
+    if (offset < SYMBOL_BYTES)
+        piece = state->symbol + offset;
+    state->printed += size;
+    /* libiberty holds memory only while it prints a name. */
+    if (state->printed > PRINTED_BYTES_MAX && size > 0 && strchr("<>,:", *piece) != nullptr)
+        longjmp(state->escape, 1);
+    for (size_t i = 0; i < size; i++)
+        letter_take(state, piece[i]);
+}
+
+/* An error leaves the text so far. That is often the whole path, because arguments come last. */
+static void demangle(struct demangling *state)
+{
+    (void)snprintf(state->copy, SYMBOL_BYTES, "%.*s", (int)SYMBOL_BYTES - 1, state->symbol);
+    if (state->symbol[1] == 'R')
+        counts_limit(state->copy);
+    if (setjmp(state->escape) == 0)
+        (void)rust_demangle_callback(state->copy, 0, piece_take, state);
+}
+
+/* ---- Paths ----------------------------------------------------------------------------------- */
+
+static bool is_standard(const char *path)
+{
+    return begins_with(path, "std::") || begins_with(path, "core::") ||
+           begins_with(path, "alloc::");
+}
+
+static char *references_skip(char *type)
+{
+    for (;;) {
+        type += strspn(type, "& ");
+        if (*type != '\'' && !begins_with(type, "mut ") && !begins_with(type, "dyn "))
+            return type;
+        type += strcspn(type, " ");
+    }
+}
+
+/* Writes the path that stands for "Type as Trait", or for "Type". Its first word tells callers
+ * whose code a method is. So that is the trait's if the type is not the crate's own. */
+static void owner_write(char *text, char owner[TEXT_BYTES])
+{
+    char *const as = strstr(text, " as ");
+    const char *const trait = as != nullptr ? as + strlen(" as ") : nullptr;
+
+    if (as != nullptr)
+        *as = '\0';
+    char *const type = references_skip(text);
+    const size_t size = strcspn(type, " ([*");
+    const char *const kind = *type == '['   ? "slice"
+                             : *type == '(' ? "tuple"
+                             : *type == '*' ? "ptr"
+                                            : type;
+    type[size] = '\0';
+    const char *const colon = strrchr(type, ':');
+    const bool is_named = colon != nullptr && type[size - 1] != '}';
+    if (is_named && (trait == nullptr || is_standard(trait) || !is_standard(type)))
+        (void)snprintf(owner, TEXT_BYTES, "%s", type);
+    else if (trait == nullptr)
+        (void)snprintf(owner, TEXT_BYTES, "core::%.64s", kind);
+    else if (is_standard(trait) || (colon != nullptr && !is_named))
+        (void)snprintf(owner, TEXT_BYTES, "%s", trait);
+    else
+        (void)snprintf(owner, TEXT_BYTES, "%.512s(%.64s)", trait, is_named ? colon + 1 : kind);
+}
+
+/* A type may be declared within a method, so this begins with the innermost brackets. */
+static void owners_resolve(char text[TEXT_BYTES])
+{
+    for (char *open; (open = strrchr(text, '<')) != nullptr;) {
+        char owner[TEXT_BYTES], rest[TEXT_BYTES];
+        char *const close = strchrnul(open, '>');
+        (void)snprintf(rest, sizeof rest, "%s", close + (*close != '\0'));
+        *close = '\0';
+        owner_write(open + 1, owner);
+        *open = '\0';
+        octo_append(text, TEXT_BYTES, "%s%s", owner, rest);
+    }
 }
 
 bool sim_rust_name(const char *symbol, char *name, size_t capacity)
 {
-    struct reader reader = {.at = symbol, .name = name, .capacity = capacity};
-
     name[0] = '\0';
-    if (!takes(&reader, '_'))
+    if (!begins_with(symbol, "_R") && !(begins_with(symbol, "_ZN") && strstr(symbol, "17h")))
         return false;
-    if (takes(&reader, 'Z'))
-        return takes(&reader, 'N') && legacy_read(&reader);
-    if (takes(&reader, 'R'))
-        (void)item_read(&reader, true);
+    struct demangling state = {.symbol = symbol};
+    demangle(&state);
+    owners_resolve(state.text);
+    /* A closure or a shim, such as "{shim:vtable#0}", has the name of its function. */
+    for (const char *at = state.text; *at != '\0';) {
+        const char *const joint = strstr(at, "::");
+        const size_t size = strcspn(at, "{:");
+        if (size > (*at == '_'))
+            octo_append(name, capacity, "%s%.*s", name[0] != '\0' ? "::" : "", (int)size, at);
+        at = joint != nullptr ? joint + 2 : "";
+    }
     return name[0] != '\0';
+}
+
+bool sim_rust_name_covers(const char *given, const char *name)
+{
+    const char *type = strstr(name, "::");
+
+    while (type != nullptr && !isupper((unsigned char)type[2]))
+        type = strstr(type + 2, "::");
+    const char *const rest = type != nullptr ? strstr(type + 2, "::") : nullptr;
+    return strcmp(given, name) == 0 ||
+           (rest != nullptr && strncmp(given, name, (size_t)(type - name)) == 0 &&
+            strcmp(given + (type - name), rest) == 0);
 }

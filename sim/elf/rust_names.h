@@ -8,4 +8,8 @@
  * generic arguments. It returns false if the symbol is not a Rust symbol. */
 bool sim_rust_name(const char *symbol, char *name, size_t capacity);
 
+/* sim_rust_name_covers says whether a plan's name of a function stands for `name`. It may leave out
+ * the type of a method, as in "store::append". */
+bool sim_rust_name_covers(const char *given, const char *name);
+
 #endif

@@ -58,7 +58,7 @@ class Signatures(Case):
 
     def test_a_panic_names_the_frame_below_the_runtime_of_rust(self):
         self.assertEqual(self.signatures("panic"), {f"crash: # crashes (abort) in 'wake' at <{function}>"
-                                                    for function in ("store::log::append", "store::Log::drop")})
+                                                    for function in ("store::log::Log::append", "store::Log::drop")})
 
     def test_no_leader_says_how_elections_fail_and_what_is_pending(self):
         for mistake, causes in [("leader-idle", ["nobody campaigns"]), ("leader-refused", ["votes are refused"]),

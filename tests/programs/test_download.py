@@ -31,7 +31,7 @@ class Files(unittest.TestCase):
         with tarfile.open(ARCHIVE) as archive:
             names = {name.partition("/licenses/")[2].removesuffix(".copyright") for name in archive.getnames()}
         self.assertLessEqual({"elfutils", "expat", "glibc", "jansson", "libarchive", "libsodium", "libyaml", "libzstd",
-                              "lz4", "sqlite3", "xxhash", "LGPL-2.1"}, names)
+                              "libiberty", "lz4", "sqlite3", "xxhash", "LGPL-2.1"}, names)
 
 
 class Debian12(test_travel.Rooted):

@@ -38,7 +38,8 @@ foreach name, parts : sdk
   sdk_archives += static_library(name, link_whole: parts[0], install: true)
   # Words, not the archive: that would require what the code includes and nobody links.
   pkgconfig.generate(name: name, description: parts[2], requires: parts[1], subdirs: 'octo',
-    libraries: ['-L${libdir}', '-l' + name, '-pthread', '-lm'] + (name == 'octo-farm' ? farm_link_args : []))
+    libraries: ['-L${libdir}', '-l' + name, '-pthread', '-lm'] +
+      {'octo-sim': ['-liberty'], 'octo-farm': farm_link_args}.get(name, []))
 endforeach
 pkgconfig.generate(name: 'octo-wrap', requires: 'octo-sim', libraries: ['-L${libdir}', '-locto-wrap', wrap_link_args],
   description: 'sends malloc, rand and the clocks of statically linked code to the simulated node',

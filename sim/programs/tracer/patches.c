@@ -1,5 +1,6 @@
 /* This applies the sites of a file (code.h) to a process that has mapped its code. */
 #include "kernel/kernel.h"
+#include "sim/elf/rust_names.h"
 #include "sim/programs/tracer/code.h"
 #include "sim/programs/tracer/decode.h"
 #include "sim/programs/tracer/memo.h"
@@ -319,7 +320,7 @@ const struct tracer_ranges *tracer_function_ranges(int handle, const char *name,
     for (size_t i = 0; i < all.count && ranges.count < TRACER_RANGES_MAX; i++) {
         const struct symbols one = {&all.items[i], 1};
         if (!elf_function_name(view.bytes, &one, one.items->from, own, capacity) ||
-            strcmp(own, name) != 0)
+            !sim_rust_name_covers(name, own))
             continue;
         ranges.from[ranges.count] = one.items->from;
         ranges.to[ranges.count++] = one.items->to;

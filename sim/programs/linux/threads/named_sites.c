@@ -2,6 +2,7 @@
  * threads and that function, and those with `how=process` in any process of a test. The names come
  * from Octo's own reader of ELF files. */
 #include "sim/decisions/table.h"
+#include "sim/elf/rust_names.h"
 #include "sim/plan/preemptions.h"
 #include "sim/plan/waits.h"
 #include "sim/programs/linux/threads/threads.h"
@@ -231,9 +232,10 @@ static bool line_names(const struct octo_plan *plan, const struct octo_plan_line
     const uint64_t site = line->key.identity[0];
     char name[PLAN_PATTERN_BYTES];
 
-    if (strcmp(plan_line_text(plan->data, line, VALUE_IN, name), place->function) != 0 ||
+    if (!sim_rust_name_covers(plan_line_text(plan->data, line, VALUE_IN, name), place->function) ||
         (plan_line_has(line, VALUE_CALLER) &&
-         strcmp(plan_line_text(plan->data, line, VALUE_CALLER, name), place->caller) != 0))
+         !sim_rust_name_covers(plan_line_text(plan->data, line, VALUE_CALLER, name),
+                               place->caller)))
         return false;
     if (line->key.detail == PLAN_PREEMPTION_AT_CALL)
         return place->is_entry;
