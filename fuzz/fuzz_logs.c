@@ -2,12 +2,14 @@
  * line, and its code gives the time until the next. */
 #include "fuzz/replay.h"
 #include "sim/programs/logs/fatal_line.h"
+#include "sim/programs/logs/wrappers.h"
 
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct fatal_line fatal = {.at = 0};
+    struct wrappers wrappers = {};
     char name[FATAL_NAME_BYTES];
     octo_time_ns now = 0;
 
@@ -17,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         char *const line = strndup((const char *)data + from, to - from);
         octo_assert(line != NULL);
         if (line[0] != '\0')
-            fatal_line_follow(&fatal, line, now);
+            fatal_line_follow(&fatal, wrappers_remove(&wrappers, line), now);
         free(line);
         octo_assert(fatal.line.message <= strlen(fatal.line.text));
         fatal_line_name(&fatal, name);

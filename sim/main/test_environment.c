@@ -9,12 +9,15 @@
 
 #define VALUE_BYTES_MAX 8192u
 
-/* These belong to the login, or lead to what the simulation does not have. */
+/* These belong to the login, or lead to what the simulation does not have. With one of the last
+ * group, Jest ignores --verbose, and names no test that passes. */
 static const char left_out[] =
     "@(TERM|TERM_*|COLORTERM|LINES|COLUMNS|LS_COLORS|PS[0-4]|PROMPT_COMMAND|SHLVL|_|PWD|OLDPWD|"
     "HOSTNAME|MAIL|SSH_*|GPG_*|DISPLAY|WAYLAND_DISPLAY|XAUTHORITY|WINDOWID|DBUS_*|XDG_SESSION_*|"
     "XDG_RUNTIME_DIR|TMUX|TMUX_*|STY|@(HTTP|HTTPS|FTP|ALL|NO)_PROXY|@(http|https|ftp|all|no)_proxy|"
-    "CARGO_TARGET_*_RUNNER|MAKEFLAGS|MFLAGS|MAKELEVEL|CARGO_MAKEFLAGS)";
+    "CARGO_TARGET_*_RUNNER|MAKEFLAGS|MFLAGS|MAKELEVEL|CARGO_MAKEFLAGS|"
+    "@(AI|AUGMENT|CURSOR)_AGENT|CLAUDE?(_)CODE|CODEX_@(SANDBOX|THREAD_ID)|GEMINI_CLI|"
+    "GOOSE_PROVIDER|OPENCODE|REPL_ID)";
 
 /* These are settings of the system and of runtimes, and what Go and Cargo give to a test. Any other
  * value may be a secret. */

@@ -1,5 +1,6 @@
 # The engine for unmodified programs. It is not part of the installed archives.
-fatal_line_sources = files('logs/clean_line.c', 'logs/descriptions.c', 'logs/exceptions.c', 'logs/fatal_line.c', 'logs/last_error.c', 'logs/uncaught.c')
+fatal_line_sources = files('logs/clean_line.c', 'logs/descriptions.c', 'logs/exceptions.c', 'logs/fatal_line.c', 'logs/last_error.c', 'logs/uncaught.c',
+  'logs/wrappers.c')
 test_reader_sources = files('logs/test_launchers.c', 'logs/test_lines.c', 'logs/test_patterns.c', 'logs/test_reports.c',
   'logs/test_runner.c', 'logs/test_table.c')
 stack_reader_sources = files('stacks/go.c', 'stacks/guest.c', 'stacks/python.c', 'stacks/summary.c')

@@ -110,9 +110,11 @@ static void line_follow(struct octo_world *world, uint32_t computer, const char 
                         const char *shown, bool errors)
 {
     struct programs_run *const run = run_of(world);
+    const char *const unwrapped =
+        shown[0] != '\0' ? wrappers_remove(&run->computers[computer].wrappers, shown) : shown;
 
     trial_line(world, computer, shown);
-    clues_printed(world, computer, shown);
+    clues_printed(world, computer, unwrapped);
     if (run->computers[computer].command == PROGRAMS_CHECK)
         (void)tests_line(world, shown);
     KIND_CALL(line, world, computer, shown);
@@ -123,9 +125,9 @@ static void line_follow(struct octo_world *world, uint32_t computer, const char 
     (void)snprintf(run->computers[computer].last_line, LAST_LINE_BYTES, "%.*s",
                    (int)LAST_LINE_BYTES - 1, shown);
     run->computers[computer].last_line_at = world->now;
-    fatal_line_follow(&run->computers[computer].fatal, shown, world->now);
+    fatal_line_follow(&run->computers[computer].fatal, unwrapped, world->now);
     if (computer <= LINUX_CLIENT && run->judgement->stall[0] == '\0')
-        uncaught_follow(&run->computers[computer].uncaught, shown, world->now);
+        uncaught_follow(&run->computers[computer].uncaught, unwrapped, world->now);
     output_trace(world, computer, "log", "%s", shown);
     leader_follow(world, computer, text);
     event_tell(world, &(struct node_event){.kind = EVENT_LINE,
@@ -162,6 +164,7 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
         (void)fwrite(text, 1, size, world->hooks.diagnostics.output);
         (void)fputc('\n', world->hooks.diagnostics.output);
     }
+    run->judgement->tests.is_marked = text[0] == GO_ERROR_MARK;
     size = line_clean(text, size);
     char *const masked = text_masked(run->programs, MASK_SECRETS_AND_FOLDERS, text, &size);
     line_follow(world, computer, text, masked != nullptr ? masked : text, errors);

@@ -13,6 +13,7 @@
 #include "sim/programs/logs/fatal_line.h"
 #include "sim/programs/logs/sanitizers.h"
 #include "sim/programs/logs/uncaught.h"
+#include "sim/programs/logs/wrappers.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/test_kinds.h"
 
@@ -52,6 +53,7 @@ struct computer_state {
     uint32_t incarnation;       /* This counts the commands that it has started. */
     char last_line[LAST_LINE_BYTES];
     octo_time_ns last_line_at;
+    struct wrappers wrappers;
     struct fatal_line fatal;
     struct uncaught uncaught; /* of a node, until a stall is found */
     struct sanitizer_report sanitizer;

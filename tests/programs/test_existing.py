@@ -117,6 +117,21 @@ REPORT = """<?xml version="1.0"?><!-- <a> --><testsuite name="org.ex.ATest">
 <testcase classname='org.ex.ATest' name='sound'><system-out><![CDATA[<failure/>]]></system-out></testcase>
 <testcase name="later" classname="org.ex.ATest"><skipped/></testcase></testsuite>"""
 
+DOC_TESTS = """running 4 tests
+test src/lib.rs - open (line 20) ... ok
+test src/lib.rs - add (line 4) - should panic ... FAILED
+test src/lib.rs - close (line 30) - compile ... ok
+test src/lib.rs - add (line 1) ... FAILED
+
+failures:
+
+---- src/lib.rs - add (line 1) stdout ----
+
+thread 'src/lib.rs - add (line 1)' (7) panicked at src/lib.rs:6:1:
+it is late
+
+test result: FAILED. 2 passed; 2 failed; 0 ignored; 0 measured; 0 filtered out; finished in 0.16s"""
+
 FORMATS = [
     (GO, {"TestExpiry2/short": "store_test.go:41: got 1, want 2"}),
     ("--- FAIL: TestA (0.03s)\n    a_test.go:4: \n        \tError Trace:\t/a/a_test.go:4\n        \tError:      \tNot equal\n"
@@ -154,6 +169,15 @@ FORMATS = [
      {"S.T": "a.cc:7: Failure", "dies": "Exception: SegFault"}),
     (MAVEN, {"org.ex.ATest.joins": "java.lang.AssertionError: 1 < 2"}),
     (GRADLE, {"ATest > joins()": "java.lang.AssertionError at ATest.java:5"}),
+    ("\x16=== RUN   TestA\n    a.go:3: Error: only a log\n\x0f    a.go:4: it is off\n        by 1\x0e\n\x0f    a.go:5: and so on\x0e\n"
+     "    a.go:6: got a connection\n\x16--- FAIL: TestA (0.00s)", {"TestA": "a.go:4: it is off by 1"}),
+    ("✖ overflows (2.7ms) # EXPECTED FAILURE\n✔ known (0.4ms) # EXPECTED FAILURE\nℹ pass 1\nℹ fail 1\nℹ duration_ms 9\n"
+     "✖ failing tests:\n✖ overflows (2.7ms) # EXPECTED FAILURE\n  'test was expected to fail but passed'",
+     {"overflows": "'test was expected to fail but passed'"}),
+    (DOC_TESTS, {"src/lib.rs - add": "panicked at src/lib.rs:6:1: it is late"}),
+    ("running 1 test\nError: Gap\ntest opens ... FAILED\n\nfailures:", {"opens": "Error: Gap"}),
+    ("running 2 tests\nError: a log\ntest a ... ok\ntest opens ... FAILED", {"opens": ""}),
+    ("running 1 test\ntest opens ... Error: Gap\nFAILED\n\nfailures:", {"opens": "Error: Gap"}),
     ("something else\nis wrong", None),
 ]
 
@@ -453,6 +477,17 @@ class Existing(Case):
             self.sim("--seed", 2, "-q", "-o", "../bug.plan", *self.suite(f"not ok 1 - {name}"), name="octo-min", status=0)
             others = self.known("test: *joins*", "test: *expires", "test: b.test.js", "test: dies")
             self.sim("--verify", "../bug.plan", "--no-search", "--jobs", 1, *others, *self.suite(text), status=0)
+
+    def test_only_a_test_that_runs_and_passes_shows_a_fix(self):
+        for name, text, status in (("src/lib.rs - open", DOC_TESTS, 0), ("src/lib.rs - close", DOC_TESTS, 4),
+                                   ("a", "1..2\nok 1 - a # EXPECTED FAILURE\nnot ok 2 - src/lib.rs - add", 4)):
+            self.sim("--seed", 2, "-q", "-o", "../bug.plan", *self.suite(f"not ok 1 - {name}"), name="octo-min", status=0)
+            self.sim("--verify", "../bug.plan", "--no-search", "--jobs", 1, *self.known("test: src/lib.rs - add"),
+                     *self.suite(text), status=status)
+
+    def test_the_environment_does_not_silence_jest(self):
+        self.sim("--seed", 1, "--", "sh", "-c", 'test "$AI_AGENT$REPL_ID$MINE" = yes',
+                 env={"AI_AGENT": "1", "REPL_ID": "2", "MINE": "yes"}, status=0)
 
     def test_output_of_a_passing_test(self):
         for before, after in (("=== RUN   TestA", "--- PASS: TestA (0.00s)\n--- FAIL: a (0.00s)\nFAIL"),

@@ -1,4 +1,5 @@
 #include "sim/programs/logs/uncaught.h"
+#include "sim/programs/logs/wrappers.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>
@@ -12,13 +13,14 @@ static void rows_check(const struct row *row)
 {
     for (; row->output != NULL; row++) {
         struct fatal_line fatal = {.at = 0};
+        struct wrappers wrappers = {};
         char *const output = strdup(row->output), *rest = output, name[FATAL_NAME_BYTES] = "";
         octo_time_ns now = OCTO_SECOND;
         for (const char *line; (line = strsep(&rest, "\n")) != NULL;) {
             if (line[0] == '+')
                 now += strtoull(line, NULL, 10) * OCTO_MS;
             else
-                fatal_line_follow(&fatal, line, now);
+                fatal_line_follow(&fatal, wrappers_remove(&wrappers, line), now);
         }
         if (fatal_line_explains(&fatal, now))
             fatal_line_name(&fatal, name);
@@ -46,6 +48,7 @@ static void uncaught_check(const struct row *row)
 {
     for (; row->output != NULL; row++) {
         struct uncaught uncaught = {.line_at = 0};
+        struct wrappers wrappers = {};
         struct fatal_line fatal = {.at = 0};
         char *const output = strdup(row->output), *rest = output;
         octo_time_ns now = OCTO_SECOND;
@@ -59,6 +62,7 @@ static void uncaught_check(const struct row *row)
             } else if (strcmp(line, "!starts") == 0) {
                 uncaught_restart(&uncaught);
             } else {
+                line = wrappers_remove(&wrappers, line);
                 fatal_line_follow(&fatal, line, now);
                 uncaught_follow(&uncaught, line, now);
             }
@@ -110,6 +114,58 @@ Test(fatal_line, the_usual_formats_give_their_level_and_message)
         {"terminate called after throwing\n  what():  no log" THEN, "uncaught exception: no log"},
         {"Jan  2 15:04:05 n1 store[7]: no log", "no log"},
         {"INFO retrying after ERROR" THEN, "closing the files"},
+        {NULL, NULL}});
+}
+
+#define GROUP                                                                                     \
+    "  + Exception Group Traceback (most recent call last):\n  |   File \"a.py\", line 9, in main\n" \
+    "  | ExceptionGroup: unhandled errors in a TaskGroup (2 sub-exceptions)\n"                    \
+    "  +-+---------------- 1 ----------------\n"                                                  \
+    "    | Exception Group Traceback (most recent call last):\n"                                  \
+    "    | ExceptionGroup: unhandled errors in a TaskGroup (1 sub-exception)\n"                   \
+    "    +-+---------------- 1 ----------------\n"                                                \
+    "      | Traceback (most recent call last):\n      | KeyError: 'k'\n      |\n"                \
+    "      | The above exception was the direct cause of the following exception:\n      |\n"     \
+    "      | Traceback (most recent call last):\n      |   File \"a.py\", line 4, in deep\n"      \
+    "      | ValueError: the log has a gap\n      +------------------------------------\n"        \
+    "    +---------------- 2 ----------------\n    | OSError: a later one\n"                      \
+    "    +------------------------------------"
+#define FUTURE   "java.util.concurrent.CompletionException: "
+#define NODE_END "\n}\nNode.js v26.15.1"
+
+Test(fatal_line, a_wrapper_of_a_runtime_is_not_the_name)
+{
+    rows_check((const struct row[]){
+        {"panic: runtime error: index out of range [3] with length 0 [recovered, repanicked]\n"
+         "goroutine 7 [running]:\nsync.(*WaitGroup).Go.func1.1()\n /go/src/sync/waitgroup.go:251 +0x45\n"
+         "panic({0x4a1, 0xc00})\n /go/src/runtime/panic.go:859 +0x125\nmain.(*Log).at(...)\n /a.go:5\n"
+         "main.main.func1()\ncreated by sync.(*WaitGroup).Go in goroutine 1\n"
+         "goroutine 8 [runnable]:\npanic({0x4a1, 0xc00})\nmain.other()",
+         "panic: runtime error: index out of range with length # in main.(*Log).at"},
+        {GROUP, "ValueError: the log has a gap"},
+        {"error: no log\n  |\n  | OSError: only quoted", "error: no log"},
+        {"Exception in thread \"main\" " FUTURE "W$CorruptLog: a gap\n at a.B\nCaused by: W$CorruptLog: a gap\n ... 5 more",
+         "W$CorruptLog: a gap"},
+        {"ERROR cannot start: " FUTURE "java.io.IOException: a gap", "java.io.IOException: a gap"},
+        {"java.util.concurrent.TimeoutException: no answer", "java.util.concurrent.TimeoutException: no answer"},
+        {"java.lang.NoClassDefFoundError: Could not initialize class I\nCaused by: java.lang.ExceptionInInitializerError: "
+         "Exception java.io.IOError: a gap [in thread \"main\"]", "java.io.IOError: a gap"},
+        {"[AggregateError: All promises were rejected] {\n  [errors]: [\n    RangeError: a gap\n        at a.js:1:29,\n"
+         "    TypeError: a later one\n  ]" NODE_END, "RangeError: a gap"},
+        {"[AggregateError: All promises were rejected] { [errors]: [ 'a gap', 'a later one' ] }\nNode.js v26.15.1",
+         "Error: a gap"},
+        {"SuppressedError: An error was suppressed during disposal\n    at a.js:1:69 {\n  [error]: TypeError: cannot close\n"
+         "  [suppressed]: RangeError: a gap\n      at a.js:1:75" NODE_END, "RangeError: a gap"},
+        {"[TypeError: fetch failed] {\n  [cause]: AggregateError [ECONNREFUSED]:\n      at a (node:net:1493:18) {\n"
+         "    [errors]: [\n      Error: connect ECONNREFUSED 10.0.0.1:1\n    ]\n  }" NODE_END, "Error: connect ECONNREFUSED #.#.#.#:#"},
+        {"UnhandledPromiseRejection: This error originated either by throwing. The promise rejected with the reason "
+         "\"a gap\".\n    at a (node:internal:106:37) {\n  code: 'ERR_UNHANDLED_REJECTION'" NODE_END, "Error: a gap"},
+        {"Error [ERR_UNHANDLED_ERROR]: Unhandled error. ('a gap')\n    at a.js:1:27 {" NODE_END, "Error: a gap"},
+        {"Error: cannot start\n    at a.js:1:7 {\n  [cause]: RangeError: a gap" NODE_END, "Error: cannot start"},
+        {NULL, NULL}});
+    uncaught_check((const struct row[]){
+        {"Exception in thread Thread-1 (serve):\n" GROUP, "ValueError: the log has a gap"},
+        {GROUP, "ValueError: the log has a gap"},
         {NULL, NULL}});
 }
 

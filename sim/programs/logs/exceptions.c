@@ -2,6 +2,7 @@
 
 #include "sim/base/texts.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,10 +13,41 @@ static bool ends(const char *word, size_t size, const char *suffix)
     return size >= strlen(suffix) && begins_with(word + size - strlen(suffix), suffix);
 }
 
+/* The class of a cause may have any name. */
+static const char *cause_find(const char *line)
+{
+    if (!begins_with(line, "Caused by: "))
+        return NULL;
+    const char *const name = line + strlen("Caused by: ");
+    const size_t size = strspn(name, NAME_LETTERS);
+    const char *const dot = memrchr(name, '.', size);
+    return isupper((unsigned char)*(dot != NULL ? dot + 1 : name)) &&
+                   (name[size] == ':' || name[size] == '\0' || begins_with(name + size, " ["))
+               ? name
+               : NULL;
+}
+
+/* Java's futures and its loader of classes repeat the exception that they have caught. */
+static const char *java_unwrap(const char *class)
+{
+    while (class != NULL && (begins_with(class, "java.util.concurrent.") ||
+                             begins_with(class, "java.lang.ExceptionInInitializerError:"))) {
+        const char *inner = class + strspn(class, NAME_LETTERS);
+        inner += begins_with(inner, ": Exception ") ? strlen(": Exception ") : strspn(inner, ": ");
+        const size_t size = strspn(inner, NAME_LETTERS);
+        if (!ends(inner, size, "Exception") && !ends(inner, size, "Error"))
+            break;
+        class = inner;
+    }
+    return class;
+}
+
 /* Java, .NET, Python and Node.js print the name of a class, and then a colon or nothing. A name
  * without a package counts only at the start of a line, because loggers print "Error:" too. */
 static const char *class_find(const char *line)
 {
+    if (cause_find(line) != NULL)
+        return cause_find(line);
     for (const char *at = line; *at != '\0';) {
         const size_t size = strspn(at, NAME_LETTERS);
         if ((ends(at, size, "Exception") || ends(at, size, "Error")) &&
@@ -55,7 +87,8 @@ bool exception_follow(struct exception *exception, const char *line, octo_time_n
 {
     const size_t used = strlen(exception->text);
     const char *const panic = line[0] != ' ' ? panic_find(line) : NULL;
-    const char *const found = line[0] != ' ' && panic == NULL ? class_find(line) : panic;
+    const char *const found =
+        line[0] != ' ' && panic == NULL ? java_unwrap(class_find(line)) : panic;
 
     exception->in_trace = found == NULL && used > 0 && is_frame(line);
     if (exception->continues) { /* Rust prints the message on the next line. */

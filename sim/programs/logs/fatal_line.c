@@ -249,17 +249,23 @@ static bool recurs(const struct fatal_line *held, const struct log_line *line, o
     return strcmp(before, name) == 0;
 }
 
-/* Go prints "store/log.(*Log).append(0xc000012345)", and the place on the next line. */
+/* Go prints "store/log.(*Log).append(0xc000012345)", and the place on the next line. A deferred
+ * function that panics again, as that of WaitGroup.Go does, is above the first panic. */
 static void go_frame_follow(struct fatal_line *fatal, const char *text)
 {
     const char *const end = strrchr(text, '('), *const slash = strrchr(text, '/');
 
+    if (begins(text, "panic(")) {
+        fatal->function[0] = '\0';
+    } else if (fatal->function[0] != '\0') {
+        fatal->wants_frame = !begins(text, "goroutine ");
+        return;
+    }
     if (end == NULL || strcspn(text, " ") < (size_t)(end - text) || begins(text, "runtime.") ||
         begins(text, "panic("))
         return;
     text = slash != NULL && slash < end ? slash + 1 : text;
     (void)snprintf(fatal->function, sizeof fatal->function, "%.*s", (int)(end - text), text);
-    fatal->wants_frame = false;
 }
 
 /* The held line lacks the fields after its message, and the end of a long one. The logger's prefix

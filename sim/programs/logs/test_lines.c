@@ -24,7 +24,7 @@ static void running_forget(struct test_reader *reader)
 
 /* ---- Messages -------------------------------------------------------------------------------- */
 
-/* Go prints what a test logs like its errors. */
+/* Without marks, Go prints what a test logs like its errors. */
 static enum rank go_rank(const char *message)
 {
     static const char *const words[] = {"got",     "want",      "expect", "error", "fail",
@@ -93,7 +93,8 @@ static void says(struct test_reader *reader, enum format format, const char *lin
     if (reader->draft_rank != 0 && format == test->format && (format == TAP || format == PYTEST)) {
         test_message_add(reader->draft, text);
     } else if (format == test->format) {
-        draft_begin(reader, format == TAP || format == GTEST ? RANK_ASSERTION : RANK_LOG, text);
+        const enum rank rank = format == TAP || format == GTEST ? RANK_ASSERTION : RANK_LOG;
+        draft_begin(reader, reader->is_marked ? RANK_MARKED : rank, text);
         reader->draft_indent = strspn(line, " ");
     }
 }
@@ -190,12 +191,16 @@ static void fails(struct test_reader *reader, const struct row *row, struct trac
     current_set(reader, format == GO || format == UNITTEST || format == TAP ? test : NULL);
     if (test == NULL)
         return;
-    /* The summaries of Python count each subtest. */
-    reader->tallies[format].named +=
-        test->state != TEST_FAILED || format == UNITTEST || is_part || test->only_in_parts;
+    /* The summaries of Python count each subtest, and Rust's each doc test of an item. */
+    reader->tallies[format].named += test->state != TEST_FAILED || format == UNITTEST || is_part ||
+                                     test->only_in_parts ||
+                                     (format == LIBTEST && strstr(test->test.name, " -") != NULL);
     test->only_in_parts = is_part && (test->state != TEST_FAILED || test->only_in_parts);
     test->ctest_number = reader->ctest_number;
     test->state = TEST_FAILED;
+    if (format == LIBTEST && test->rank == 0)
+        memcpy(test->test.message, reader->unowned, TEST_MESSAGE_BYTES);
+    reader->unowned[0] = '\0';
     if (format != PYTEST)
         return;
     if (test->test.message[0] == '\0')
@@ -229,6 +234,7 @@ static void ends_well(struct test_reader *reader, enum event event, const char *
     reader->binary_is_idle |= event == SKIPS;
     if (test != NULL && test->state != TEST_FAILED)
         test->state = event == SUSPENDS ? TEST_MENTIONED : TEST_FREE;
+    reader->unowned[0] = '\0';
     reader->current = 0;
 }
 
@@ -262,6 +268,8 @@ static bool test_follow(struct test_reader *reader, const struct row *row, size_
         fails(reader, row, test, message);
     else if (row->event != SPEAKS && test != NULL && test->state != TEST_FAILED)
         test->state = TEST_RUNNING;
+    if (row->format == LIBTEST && message[0] != '\0')
+        draft_begin(reader, RANK_LOG, message);
     return row->event == BEGINS && strchr(name, '/') == NULL;
 }
 
@@ -362,6 +370,10 @@ static void message_follow(struct test_reader *reader, const struct row *row, co
         reader->current = 0;
     } else if (row->event == SAYS && test != NULL && test->format == row->format) {
         says(reader, row->format, line, message);
+    } else if (row->event == SAYS && test == NULL && reader->tallies[LIBTEST].opened != 0 &&
+               row->format == LIBTEST) { /* with --nocapture, which nextest gives */
+        reader->unowned[0] = '\0';
+        test_message_add(reader->unowned, message);
     } else if (row->event == SAYS) {
         text_follow(reader, line);
     }

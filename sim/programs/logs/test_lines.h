@@ -17,6 +17,8 @@
 #define TEST_FORMATS      14u
 #define TEST_TITLES_MAX   16u
 
+constexpr char GO_ERROR_MARK = 15; /* With -json, Go 1.27 begins an error with this byte. */
+
 /* A zeroed one has read nothing. The caller may then set results.sought. */
 struct test_reader {
     struct test_results results; /* It gets the failed tests only from test_reader_blame. */
@@ -40,6 +42,8 @@ struct test_reader {
     uint8_t draft_rank;             /* 0: there is none */
     size_t draft_indent;
     bool in_traceback;
+    bool is_marked;                   /* The caller has removed GO_ERROR_MARK from the next line. */
+    char unowned[TEST_MESSAGE_BYTES]; /* an error that libtest has printed before its test's name */
 
     char crash[TEST_MESSAGE_BYTES]; /* a panic of Go outside of a test's own goroutine, or "" */
     bool recovered;                 /* A failed test has ended the process with its panic. */

@@ -33,12 +33,19 @@ static const struct row rows[] = {
 
     {LIBTEST, OPENS, "running % test*"},
     {LIBTEST, COUNTS, "test result: *. % passed; % failed*"},
+    {LIBTEST, PASSES, "test {@ - *(line %)} ... ok"}, /* These five are of doc tests. */
+    {LIBTEST, PASSES, "test {@ - *(line %)} - should panic ... ok"},
+    {LIBTEST, FAILS, "test {@ - *(line %)}* ... FAILED*"},
+    {LIBTEST, SKIPS, "test {@ - *(line %)}* ... ignored*"},
+    {LIBTEST, SPEAKS, "---- {@ - *(line %)} stdout ----"},
     {LIBTEST, PASSES, "test {@}* ... ok"},
     {LIBTEST, FAILS, "test {@} ... FAILED*"},
     {LIBTEST, FAILS, "test {@} - should panic ... FAILED*"},
     {LIBTEST, FAILS, "{@} --- FAILED"},
     {LIBTEST, SKIPS, "test {@}* ... ignored*"},
+    {LIBTEST, BEGINS, "test {@} ... <Error: *>"},
     {LIBTEST, BEGINS, "test {@} ...*"}, /* Its output comes before its result. */
+    {LIBTEST, RESUMES, "test {@ - *(line %)}* ...*"},
     {LIBTEST, SPEAKS, "---- {@} stdout ----"},
     {LIBTEST, THREAD_PANICS, "thread '{*}' *<panicked at *>"},
     {LIBTEST, SAYS, "<Error: *>"},
@@ -107,6 +114,7 @@ static const struct row rows[] = {
 
     {TAP, SILENCE, "~not ok* #~^todo*"},
     {TAP, SILENCE, "~ok * #~^todo*"},
+    {TAP, SILENCE, "~ok * # EXPECTED FAILURE*"},
     {TAP, SKIPS, "~ok {@}* #~^skip*"},
     {TAP, FAILS, "~not ok % - {*} # *"},
     {TAP, FAILS, "~not ok % - {*}"},
@@ -138,6 +146,9 @@ static const struct row launcher_rows[] = {
     {NODE, PASSES, "~✔ {*} (%ms)"},
     {NODE, FAILS, "~✖ {*} (%.%ms)"},
     {NODE, FAILS, "~✖ {*} (%ms)"},
+    {NODE, FAILS, "~✖ {*} (%.%ms) # EXPECTED FAILURE*"},
+    {NODE, FAILS, "~✖ {*} (%ms) # EXPECTED FAILURE*"},
+    {NODE, SKIPS, "~✔ * # EXPECTED FAILURE*"}, /* It has failed, so it shows no fix. */
     {NODE, SUITE_BEGINS, "~▶ {*}"},
     {NODE, COUNTS, "ℹ pass %"},
     {NODE, COUNTS, "ℹ fail %"},

@@ -15,7 +15,8 @@ size_t test_start_size(const char *text, size_t most)
     return size;
 }
 
-/* Before 3.11, Python leaves the method out of the name. A name that is cut ends with a hash. */
+/* Before 3.11, Python leaves the method out of the name. That of a doc test of Rust loses its line,
+ * which any edit above it changes. A name that is cut ends with a hash. */
 void test_name_make(enum format format, const char *given, const char *method,
                     char name[TEST_NAME_BYTES])
 {
@@ -25,6 +26,9 @@ void test_name_make(enum format format, const char *given, const char *method,
     char whole[2 * LINE_BYTES];
 
     (void)snprintf(whole, sizeof whole, "%s%s%s", given, lacks ? "." : "", lacks ? method : "");
+    char *const place = format == LIBTEST ? strstr(whole, " (line ") : NULL;
+    if (place != NULL)
+        *place = '\0';
     for (char *at = whole; (at = strpbrk(at, ";\"\\")) != NULL;)
         *at = (char)(*at == ';' ? ',' : *at == '"' ? '\'' : '/');
     if (strlen(whole) < TEST_NAME_BYTES)

@@ -7,7 +7,7 @@
 
 static_assert(REPORT + 1 == TEST_FORMATS, "each format has a tally");
 
-enum rank { RANK_LOG = 1, RANK_COMPLAINT, RANK_ASSERTION, RANK_PANIC };
+enum rank { RANK_LOG = 1, RANK_COMPLAINT, RANK_ASSERTION, RANK_MARKED, RANK_PANIC };
 
 #define FOR_TESTS(each, reader)                                                                   \
     for (struct tracked_test *each = (reader)->tests; each < (reader)->tests + TESTS_TRACKED_MAX; \
