@@ -163,6 +163,17 @@ class Examples(Released, ImageCase):
         server.write_text(server.read_text().replace("SYNC = False", "SYNC = True"))
         self.assertEqual(statuses("1..1"), [(1, "open"), (2, "fixed")])
 
+    def test_an_entry_takes_the_signature_that_its_failure_has_today(self):
+        self.needs("python3")
+        shutil.copytree(SAMPLES / "0d957e6/findings-test", self.folder, dirs_exist_ok=True)
+        for path in self.folder / "findings/state.txt", *self.folder.glob("findings/1-*/failure.plan"):
+            path.write_text(path.read_text().replace("ConnectionResetError: Connection reset by peer", "+--------"))
+        done = self.tool("octo-sim", "octo.yaml", "--findings", "findings", "--seeds", "1..1", "--jobs", 1, "--json",
+                         status=1, timeout=None)
+        defects = {one["number"]: one for one in json.loads(done.stdout)["defects"]}
+        self.assertEqual({number: one["status"] for number, one in defects.items()}, {1: "open", 2: "open"})
+        self.assertIn("after ConnectionResetError", defects[1]["signature"])
+
     def test_the_example_of_ci_passes(self):
         self.needs("redis-server")
         self.tool("octo-sim", "--scenario", self.unpack("8219142") / "examples/ci/redis.yaml", "--seed", 1, status=0)

@@ -72,6 +72,16 @@ class Plans(Case):
 
 
 class Verify(Plans):
+    def test_an_earlier_release_may_have_worded_the_failure_differently(self):
+        self.compaction()
+        self.minimize("step of=1\n")
+        self.edit("^expect crash: .*", "expect crash: the command 'node' on # exits with status # after +-----")
+        self.verify(1, "fails differently")
+        self.edit(r"^rules \d+", "rules 6")
+        self.verify(1, "still fails: in the plan's own run")
+        self.build("# It has changed.\n" + BUGGY)
+        self.verify(1, "fails differently")
+
     def test_the_answers(self):
         self.compaction()
         self.minimize("step of=1\n")

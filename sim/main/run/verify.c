@@ -131,6 +131,21 @@ static void needs_take(const struct verifier *verifier, const struct verify_run 
     needs_describe(rate, evidence->unmet, evidence->lack);
 }
 
+/* Another release of Octo may word a failure differently. So the plan of an earlier one still fails
+ * if its own run breaks the same property with the same programs. */
+static bool is_renamed(const struct verifier *verifier, const char *signature)
+{
+    const struct verify_request *const request = verifier->request;
+    const struct octo_plan *const plan = &verifier->plan;
+    const struct programs *const programs = programs_of(&plan->options);
+
+    return programs != nullptr && programs_rules(&plan->options) < PROGRAMS_NEWEST_RULES &&
+           programs->changes == nullptr && request->command == nullptr &&
+           request->scenario == nullptr && signature[0] != '\0' &&
+           test_of_signature(signature) == nullptr &&
+           strncmp(plan->expect, signature, strcspn(signature, ":") + 1) == 0;
+}
+
 bool verifier_take(struct verifier *verifier, struct verify_run run,
                    const struct try_report *report, const struct octo_plan *plan)
 {
@@ -141,7 +156,8 @@ bool verifier_take(struct verifier *verifier, struct verify_run run,
     if (report->ending == TRY_FAILS)
         octo_sim_signature(&report->verdict, signature);
     run.ending = report->ending;
-    run.same = try_fails_with(report, &verifier->plan);
+    run.same = try_fails_with(report, &verifier->plan) ||
+               (run.stage == STAGE_OWN_RUN && is_renamed(verifier, signature));
     run.known = report->known && report->ending == TRY_FAILS;
     run.exceeded = report->exceeded;
     run.events = report->events;
