@@ -89,6 +89,32 @@ Test(generated, escapes_in_an_answer_are_decoded)
     answer_free(&answer);
 }
 
+Test(generated, a_wrong_answer_is_quoted_where_it_is_wrong)
+{
+    static const struct {
+        enum generated_kind kind;
+        const char *op, *value, *quote;
+    } rows[] = {
+        {GENERATED_STORE, "scan", "[[\"k7\",\"v\"],[null,null]]", "; item 2 is [null,null]"},
+        {GENERATED_STORE, "scan", "[[\"k7\",1.5e3]]", "; item 1 is [\"k7\",1.5e3]"},
+        {GENERATED_SET, "read", "[1,2,\"3\"]", "; item 3 is \"3\""},
+        {GENERATED_SET, "read", "{\"a\":1}", "; it is {\"a\":1}"},
+        {GENERATED_SET, "read", "[1,2,NaN]", "near 'NaN'"},
+        {GENERATED_SET, "read", "[],\"a\":1,\"a\":2", "near '\"a\"'"},
+        {GENERATED_BANK, "read", "{\"0\":95,\"1\":true}", "; a member is {\"1\":true}"},
+    };
+    struct answer answer = {.count = 0};
+    char line[128];
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct generated_op op = op_of(rows[i].kind, rows[i].op);
+        (void)snprintf(line, sizeof line, "{\"type\":\"ok\",\"value\":%s}", rows[i].value);
+        cr_assert_neq(answer_read(&op, line, strlen(line), &answer), ANSWER_READ, "%s", line);
+        cr_expect_not_null(strstr(answer.error, rows[i].quote), "%s", answer.error);
+    }
+    answer_free(&answer);
+}
+
 Test(generated, operations_and_answers_have_their_forms)
 {
     struct answer answer = {.count = 0};

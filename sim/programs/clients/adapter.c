@@ -62,7 +62,10 @@ enum answer_result adapter_read(struct octo_world *world, uint32_t computer,
     if (result == ANSWER_NOT_JSON && count > 0 && ops[0] != NULL &&
         ops[0]->function == FUNCTION_LOCAL) {
         op = ops[0];
-        answer_error_set(&run->clients->answer, "that is not JSON, or it nests too deeply");
+        char why[2 * ANSWER_TEXT_BYTES];
+        (void)snprintf(why, sizeof why, "that is not JSON, or it nests too deeply: %s",
+                       run->clients->answer.error);
+        answer_error_set(&run->clients->answer, why);
         result = ANSWER_MALFORMED;
     }
     if (result != ANSWER_MALFORMED)

@@ -1,6 +1,7 @@
 /* The value of an answer is read in the one shape that its operation allows. A NULL in place of a
  * value of JSON is an absent member. */
 #include "sim/workload/generated/answer.h"
+#include "common/text/text.h"
 #include "common/text_file/text_file.h"
 #include "sim/base/arrays.h"
 #include "sim/base/texts.h"
@@ -70,13 +71,46 @@ static bool record_add(const json_t *json, struct answer *answer)
            number_add(json_array_get(json, 1), answer);
 }
 
+/* Quotes the innermost part of a value that is wrong, in `error`. It returns false. */
+static bool part_refuse(const char *part, const json_t *json, struct answer *answer)
+{
+    constexpr size_t HEAD_BYTES = 36;
+    constexpr size_t TAIL_BYTES = 20;
+    char *const dump = answer->error[0] == '\0' && json != NULL
+                           ? json_dumps(json, JSON_ENCODE_ANY | JSON_COMPACT | JSON_ENSURE_ASCII)
+                           : NULL;
+
+    if (dump == NULL)
+        return false;
+    for (char *at = dump; (at = strstr(at, "\"\\u0000")) != NULL;) { /* the mark of a number */
+        const char *const number = at + strlen("\"\\u0000"), *const end = strchr(number, '"');
+        at = (char *)memmove(at, number, (size_t)(end - number)) + (end - number);
+        memmove(at, end + 1, strlen(end + 1) + 1);
+    }
+    const size_t size = strlen(dump);
+    const bool is_long = size > HEAD_BYTES + TAIL_BYTES;
+    (void)snprintf(answer->error, sizeof answer->error, "; %.32s is %.*s%s%.*s", part,
+                   (int)(HEAD_BYTES + (is_long ? 0 : TAIL_BYTES)), dump, is_long ? "..." : "",
+                   (int)TAIL_BYTES, dump + size - (is_long ? TAIL_BYTES : 0));
+    free(dump);
+    return false;
+}
+
+static bool item_refuse(const json_t *list, size_t index, struct answer *answer)
+{
+    char part[32];
+
+    (void)snprintf(part, sizeof part, "item %zu", index + 1);
+    return part_refuse(part, json_array_get(list, index), answer);
+}
+
 /* Go writes an empty list as null. */
 static bool list_add(const json_t *json, bool (*item_add)(const json_t *, struct answer *),
                      struct answer *answer)
 {
     for (size_t i = 0; i < json_array_size(json); i++) {
         if (!item_add(json_array_get(json, i), answer))
-            return false;
+            return item_refuse(json, i, answer);
     }
     return json_is_array(json) || json_is_null(json);
 }
@@ -102,8 +136,12 @@ static bool balances_add(json_t *json, struct answer *answer)
         char *end;
         const int64_t account = strtoll(name, &end, 10);
         if (end == name || *end != '\0' || account > GENERATED_NUMBER_MAX ||
-            account < -GENERATED_NUMBER_MAX || !balance_add(account, balance, answer))
+            account < -GENERATED_NUMBER_MAX || !balance_add(account, balance, answer)) {
+            json_t *const member = json_pack("{sO}", name, balance);
+            (void)part_refuse("a member", member, answer);
+            json_decref(member);
             return false;
+        }
     }
     return json_is_object(json) || list_add(json, next_account_add, answer);
 }
@@ -158,7 +196,7 @@ static bool parts_add(const struct generated_op *op, const json_t *json, struct 
             !string_is(json_array_get(item, 0), part->writes ? "append" : "r") ||
             !integer_is(json_array_get(item, 1), part->key) ||
             !(part->writes ? integer_is(value, part->value) : list_add(value, number_add, answer)))
-            return false;
+            return item_refuse(json, i, answer);
         answer->ends[i] = answer->count;
     }
     return json_array_size(json) == op->count;
@@ -259,7 +297,7 @@ static void id_match(const struct generated_op *const *ops, uint32_t count, cons
 }
 
 static enum answer_result object_read(const struct generated_op *const *ops, uint32_t count,
-                                      const json_t *json, bool repeats, struct answer *answer)
+                                      const json_t *json, const char *repeat, struct answer *answer)
 {
     const json_t *const type = json_object_get(json, "type"), *const first =
                                                                   json_object_get(json, "first");
@@ -283,8 +321,8 @@ static enum answer_result object_read(const struct generated_op *const *ops, uin
     const struct generated_op *const op = answer->op;
     if (op == NULL)
         return ANSWER_MALFORMED;
-    if (repeats)
-        return malformed(answer, "a member occurs twice", "");
+    if (repeat != NULL)
+        return malformed(answer, "a member occurs twice: ", repeat);
     error_take(json_object_get(json, "error"), answer);
     if (answer->type == ANSWER_FAIL && op->function == FUNCTION_POLL && first != NULL &&
         !json_is_null(first) && !offset_add(first, answer))
@@ -292,9 +330,14 @@ static enum answer_result object_read(const struct generated_op *const *ops, uin
     const char *const wanted = answer->type == ANSWER_OK ? value_read(op, value, answer) : NULL;
     if (wanted == NULL)
         return ANSWER_READ;
-    return malformed(answer,
-                     value != NULL ? "'value' has to be " : "'value' is missing, and has to be ",
-                     wanted);
+    char wrong[ANSWER_TEXT_BYTES];
+    (void)part_refuse("it", value, answer);
+    memcpy(wrong, answer->error, sizeof wrong);
+    (void)malformed(answer,
+                    value != NULL ? "'value' has to be " : "'value' is missing, and has to be ",
+                    wanted);
+    octo_append(answer->error, sizeof answer->error, "%s", wrong);
+    return ANSWER_MALFORMED;
 }
 
 /* An answer that is only cut short may be the last words of a process that is killed. */
@@ -317,6 +360,7 @@ enum answer_result answer_find(const struct generated_op *const *ops, uint32_t c
     char *const copy = malloc(size + 1);
     enum answer_result result = ANSWER_OTHER_LINE;
     bool repeats = false;
+    json_error_t error = {};
 
     octo_assert(copy != NULL);
     *(char *)mempcpy(copy, size > 0 ? text : "", size) = '\0';
@@ -325,14 +369,16 @@ enum answer_result answer_find(const struct generated_op *const *ops, uint32_t c
     const char *line = copy + (begins_with(copy, OCTO_TEXT_MARK) ? strlen(OCTO_TEXT_MARK) : 0);
     line += strspn(line, BLANKS);
     json_t *const json =
-        *line == '{' ? exact_json_read(line, size - (size_t)(line - copy), &repeats) : NULL;
+        *line == '{' ? exact_json_read(line, size - (size_t)(line - copy), &repeats, &error) : NULL;
     if (json != NULL)
-        result = object_read(ops, count, json, repeats, answer);
+        result = object_read(ops, count, json, repeats ? error.text : NULL, answer);
     else if (*line == '{' && count > 0 && ops[0]->id != 0 && has_two_answers(line))
         result = malformed(answer, "that is not one JSON object on a line of its own; ",
                            "threads have to print each answer under a lock");
     else if (*line == '{' && memmem(copy, size, "type", 4) != NULL)
         result = ANSWER_NOT_JSON;
+    if (result == ANSWER_NOT_JSON)
+        answer_error_set(answer, error.text);
     json_decref(json);
     free(copy);
     return result;

@@ -30,7 +30,7 @@ struct answer {
 enum answer_result {
     ANSWER_READ = 1,
     ANSWER_OTHER_LINE, /* It is no JSON object with the type of an answer. */
-    ANSWER_NOT_JSON,   /* It is another line too, but it begins like an object and has "type". */
+    ANSWER_NOT_JSON,   /* So is this, which begins like one. `error` quotes where it is wrong. */
     ANSWER_MALFORMED,  /* It is an answer, but not to this operation. `error` says why. */
 };
 

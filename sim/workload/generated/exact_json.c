@@ -54,11 +54,11 @@ static size_t number_copy(const char *at, char **out)
     return size;
 }
 
-json_t *exact_json_read(const char *text, size_t size, bool *repeats)
+json_t *exact_json_read(const char *text, size_t size, bool *repeats, json_error_t *error)
 {
     char *const copy = malloc(6 * size + 1), *out = copy;
     bool quoted = false;
-    json_error_t error;
+    json_error_t later;
 
     octo_assert(copy != nullptr);
     for (const char *at = text; at < text + size;) {
@@ -72,10 +72,12 @@ json_t *exact_json_read(const char *text, size_t size, bool *repeats)
         }
     }
     size = (size_t)(out - copy);
-    json_t *json = json_loadb(copy, size, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);
-    *repeats = json == nullptr && json_error_code(&error) == json_error_duplicate_key;
+    json_t *json = json_loadb(copy, size, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, error);
+    *repeats = json == nullptr && json_error_code(error) == json_error_duplicate_key;
     if (*repeats)
-        json = json_loadb(copy, size, JSON_ALLOW_NUL, &error);
+        json = json_loadb(copy, size, JSON_ALLOW_NUL, &later);
+    if (*repeats && json == nullptr)
+        *error = later;
     free(copy);
     return json;
 }

@@ -14,8 +14,9 @@
 
 /* exact_json_read takes a terminated text of `size` bytes. It returns the caller's reference, or
  * NULL if that is not JSON. *repeats says whether an object has a name twice; the last one counts.
- */
-[[nodiscard]] json_t *exact_json_read(const char *text, size_t size, bool *repeats);
+ * In both cases, the text of *error quotes the place. */
+[[nodiscard]] json_t *exact_json_read(const char *text, size_t size, bool *repeats,
+                                      json_error_t *error);
 
 /* exact_json_number returns the text of a number that has become a string, or else NULL. */
 const char *exact_json_number(const json_t *json);

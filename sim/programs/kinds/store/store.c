@@ -48,7 +48,7 @@ struct store_run {
     octo_time_ns ready;      /* It pauses until then. */
     struct store_calls calls;
     octo_time_ns began; /* of its latest operation, or of its close */
-    bool garbled;       /* It has since printed something like an answer that is not JSON. */
+    char garbled[43];   /* why a line like an answer that it has since printed is not JSON, or "" */
 };
 
 static struct store_run *store_of(const struct octo_world *world)
@@ -240,7 +240,7 @@ static void operation_begin(struct octo_world *world, struct generated_op op,
     struct store_run *const store = store_of(world);
 
     store->began = world->now;
-    store->garbled = false;
+    store->garbled[0] = '\0';
     store_rereads_note(&store->rereads, &op);
     store_warnings_begin(&store->warnings, &op);
     store_calls_begin(world, &store->calls, op, purpose);
@@ -486,7 +486,9 @@ static bool store_line(struct octo_world *world, uint32_t computer, const char *
     const enum answer_result result = store_calls_read(world, &store->calls, text, size);
 
     octo_assert(computer == NODE);
-    store->garbled |= result == ANSWER_NOT_JSON;
+    if (result == ANSWER_NOT_JSON)
+        (void)snprintf(store->garbled, sizeof store->garbled, ": %.40s",
+                       run_of(world)->clients->answer.error);
     if (result != ANSWER_READ)
         return result == ANSWER_MALFORMED;
     answer_take(world, &run_of(world)->clients->answer);
@@ -536,7 +538,7 @@ static void hang_note(struct octo_world *world)
     }
     (void)snprintf(
         store->hang, sizeof store->hang,
-        "the store hangs%s; it has %s%s within %" PRIu64 " ms on a sound disk%s%.200s%.120s",
+        "the store hangs%s; it has %s%s within %" PRIu64 " ms on a sound disk%s%.42s%.200s%.120s",
         store->is_troubled     ? " after an error"
         : !store->has_answered ? " when it is opened"
                                : "",
@@ -544,7 +546,7 @@ static void hang_note(struct octo_world *world)
         store->closes ? ""
                       : generated_function_name(store_calls_oldest(&store->calls)->op.function),
         recovery_time(world) / (uint64_t)OCTO_MS,
-        store->garbled ? ", but a line that is not JSON" : "",
+        store->garbled[0] != '\0' ? ", but a line that is not JSON" : "", store->garbled,
         deadlock_clause(world, NODE, deadlock), last_line_clause(world, NODE, line));
     store_kill(world, "it is killed, because it hangs");
 }

@@ -113,7 +113,8 @@ static void operation_begin(struct octo_world *world, uint32_t number, uint32_t 
     if (world->over)
         return;
     client->node = op.node;
-    client->garbled &= client->busy != 0;
+    if (client->busy == 0)
+        client->garbled[0] = '\0';
     client->busy |= 1u << slot;
     own->op = op;
     own->purpose = purpose;
@@ -337,7 +338,9 @@ bool driver_line(struct octo_world *world, uint32_t computer, const char *text, 
             ops[count++] = &client->slots[i].op;
     }
     const enum answer_result result = adapter_read(world, computer, ops, count, text, size);
-    client->garbled |= result == ANSWER_NOT_JSON;
+    if (result == ANSWER_NOT_JSON)
+        (void)snprintf(client->garbled, sizeof client->garbled, "%.63s",
+                       run_of(world)->clients->answer.error);
     if (result == ANSWER_READ) {
         struct answer *const answer = &run_of(world)->clients->answer;
         operation_end(world, computer - FIRST_CLIENT, answer->op->slot, answer, false);
@@ -379,12 +382,14 @@ static void process_lose(struct octo_world *world, uint32_t number)
     struct driver_client *const client = &driver_of(world)->clients[number];
     const char *const line = run_of(world)->computers[FIRST_CLIENT + number].last_line;
     const bool exits = client->exit[0] != '\0';
+    const bool is_garbled = client->garbled[0] != '\0';
     char why[ANSWER_TEXT_BYTES];
 
     (void)snprintf(why, sizeof why, "no answer within %" PRIu64 " ms%s%.*s",
                    programs_value(world, PROGRAMS_TIMEOUT) / (uint64_t)OCTO_MS,
-                   client->garbled ? ", but a line that is not JSON: " : "",
-                   client->garbled ? SHOWN_BYTES : 0, line);
+                   is_garbled ? ", but a line that is not JSON: " : "",
+                   is_garbled ? SHOWN_BYTES : 0,
+                   strlen(line) > SHOWN_BYTES ? client->garbled : line);
     if (client->test.has_answered && client->busy != 0 && !client->abandons &&
         run_of(world)->programs->client_recovery == CLIENTS_ARE_REPLACED)
         observations_add(&run_of(world)->reached, OBSERVED_REPLACED_CLIENT,

@@ -56,7 +56,7 @@ struct driver_client {
     bool abandons;                /* That is no exit: Octo ends it, with an element of the queue. */
     octo_node_id first_node;      /* of its process */
     bool answered_elsewhere;      /* A process has answered `ok` for another node than that. */
-    bool garbled;                 /* It has printed something like an answer that is not JSON. */
+    char garbled[64];             /* why a line of it that is like an answer is not JSON, or "" */
     struct client_test test;
     struct generator_aim aim; /* of its next operation, unless its node is 0 */
 };
