@@ -1,6 +1,7 @@
 /* A failed assertion during a step gives a verdict instead of ending the program. The jump buffer
  * is thread-local and outside every world, because only one thread steps a world at a time. */
 #include "sim/base/panic.h"
+#include "sim/base/host_limits.h"
 #include "sim/base/host_memory.h"
 
 #include "kernel/kernel.h"
@@ -53,7 +54,8 @@ void octo_assert_failed(const char *expression, const char *file, int line)
         armed = NULL; /* a second failed assertion ends the program */
         longjmp(*jump, 1);
     }
-    fprintf(stderr, "octo: assertion failed: %s%s\n", text,
-            lacked_memory ? "; the host lacks memory" : "");
+    fprintf(stderr, "octo: assertion failed: %s%s%s\n", text,
+            lacked_memory ? "; the host lacks memory: " : "",
+            lacked_memory ? sim_limit_of_memory() : "");
     exit(PANIC_EXIT_STATUS);
 }

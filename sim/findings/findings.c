@@ -4,6 +4,7 @@
 
 #include "common/signals/signals.h"
 #include "common/text/text.h"
+#include "sim/base/host_limits.h"
 #include "sim/base/texts.h"
 #include "sim/defects/marks.h"
 #include "sim/findings/copies.h"
@@ -55,7 +56,13 @@ static enum sim_exit conclude(struct findings *findings)
 static enum sim_exit search_and_conclude(struct findings *findings, const struct sim_known *known)
 {
     struct sim_arguments *const arguments = &findings->program->arguments;
+    struct sim_block block;
 
+    if (!sim_block_map(&block, &arguments->options, 0, nullptr)) { /* Each worker needs one. */
+        sim_complain(findings->program, "no address space for a world: %s", sim_limit_of_memory());
+        return SIM_EXIT_HARNESS;
+    }
+    sim_block_unmap(&block);
     order_begin(&findings->list, arguments);
     for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {
         if (signal(signals[i], interrupt) == SIG_IGN)

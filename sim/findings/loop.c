@@ -4,14 +4,17 @@
 
 #include "common/text/text.h"
 #include "oracle/verdict/verdict.h"
+#include "sim/base/host_limits.h"
 #include "sim/base/host_memory.h"
 #include "sim/base/panic.h"
+#include "sim/base/texts.h"
 #include "sim/defects/steering.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <sys/wait.h>
 
 constexpr uint64_t PUBLISH_NS = 2 * OCTO_SECOND;
 constexpr uint64_t LOOK_NS = 20 * OCTO_MS; /* A run of linked code may be far shorter. */
@@ -165,7 +168,8 @@ static bool work(void *context, const struct search_worker *worker, const void *
     return task_perform(&errand, worker, result);
 }
 
-/* With programs, the death of a worker is a failure of the simulator. */
+/* With programs, the death of a worker is a failure of the simulator. One that gets no memory
+ * exits with the status of a failed harness. */
 static const struct task_result *result_of(const struct loop *loop, const struct search_run *run)
 {
     static struct task_result lost;
@@ -178,10 +182,17 @@ static const struct task_result *result_of(const struct loop *loop, const struct
         return run->result;
     }
     lost.report = (struct task_report){.why = PANIC_INTERNAL_ERROR ": a worker has died"};
+    const bool is_starved = run->ending == SEARCH_DIED && WIFEXITED(run->status) &&
+                            WEXITSTATUS(run->status) == SIM_EXIT_HARNESS &&
+                            begins_with(sim_limit_of_memory(), "ulimit ");
+    if (is_starved)
+        (void)snprintf(lost.report.why, sizeof lost.report.why, "the simulator lacks memory: %s",
+                       sim_limit_of_memory());
     run_result_clear(&lost.run);
     lost.run.options = loop->findings->program->arguments.options;
     lost.run.options.seed = task->seed;
-    if (lost.run.options.host == OCTO_SIM_HOST_PROGRAMS || run->ending == SEARCH_NOT_MADE)
+    if (lost.run.options.host == OCTO_SIM_HOST_PROGRAMS || run->ending == SEARCH_NOT_MADE ||
+        is_starved)
         verdict_undecided(&lost.run.sim.verdict, lost.report.why);
     else
         linked_death_explain(run, &lost);

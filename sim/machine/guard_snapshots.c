@@ -5,6 +5,7 @@
 #include "sim/octo/replicas.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #define HASH_PRIME 0x100000001b3ull
 
@@ -19,6 +20,20 @@ static struct growth_sample memory_of(const struct octo_machine_context *context
 {
     return (struct growth_sample){guard_place()->world->events, guard_place()->node,
                                   context->allocator->in_use};
+}
+
+struct replica_name {
+    char text[64];
+};
+
+/* Oracles and backup commands have replicas too. A mistake has one signature wherever it shows. */
+static struct replica_name replica_name(void)
+{
+    struct replica_name name = {SAY_DATA("a replica outside the cluster")};
+
+    if (guard_place()->node != 0)
+        (void)snprintf(name.text, sizeof name.text, SAY_NODE, guard_place()->node);
+    return name;
 }
 
 static void failure_judge(const char *call, const struct octo_machine_context *context)
@@ -59,10 +74,10 @@ bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *curs
         if (context->frozen == NULL)
             guard->saved[guard->saved_count++ % SAVED] = *stream;
         else if (stream->hash != stream->frozen_hash)
-            guard_fail("the snapshot of " SAY_NODE
-                       "'s frozen version differs from the state that was frozen (does apply save "
+            guard_fail("the snapshot of %s's frozen version differs from the state that was frozen "
+                       "(does apply save "
                        "each part before it changes it?)",
-                       guard_place()->node);
+                       replica_name().text);
     }
     return done;
 }
@@ -84,8 +99,7 @@ static void call_unnoticed(struct guard *guard, const char *name,
         failure_judge(name, context);
     guard_returns();
     if (guarded_digest(context) != digest || context->allocator->in_use != in_use)
-        guard_fail("%s changes the digest or uses the allocator, on " SAY_NODE, name,
-                   guard_place()->node);
+        guard_fail("%s changes the digest or uses the allocator, on %s", name, replica_name().text);
 }
 
 /* An ordinary snapshot comes first, to learn what the frozen version must give. */
@@ -129,7 +143,7 @@ void guarded_compact(struct octo_machine_context *context)
     failure_judge("compact", context);
     guard_returns();
     if (guarded_digest(context) != digest || context->due != due)
-        guard_fail("compact changes the digest or the timer, on " SAY_NODE, guard_place()->node);
+        guard_fail("compact changes the digest or the timer, on %s", replica_name().text);
 }
 
 /* Where its bytes are known, so is the state that they are of. */
@@ -147,11 +161,11 @@ static void restored_judge(struct guard *guard, const struct octo_machine_contex
                          guard->saved[i].due, context);
             return;
         }
-        guard_fail("the machine does not come back from its own snapshot as it was: " SAY_NODE
+        guard_fail("the machine does not come back from its own snapshot as it was: %s"
                    " restores %" PRIu64 " bytes and has the digest %016" PRIx64
                    "; the state that wrote them had %016" PRIx64
                    " (is a field left out by snapshot or restore?)",
-                   guard_place()->node, stream->bytes, digest, guard->saved[i].digest);
+                   replica_name().text, stream->bytes, digest, guard->saved[i].digest);
     }
 }
 
@@ -168,13 +182,13 @@ enum octo_err guarded_restore(struct octo_machine_context *context, const uint8_
     states_returned(&guard->states, context);
     if (err != OCTO_ERR_OK && replicas_of(guard_place()->world)->rollout.on)
         guard_fail("the code of version %u refuses a snapshot that was written as version %u: "
-                   "restore says '%s' on " SAY_NODE " to the %u bytes after the first %" PRIu64,
+                   "restore says '%s' on %s to the %u bytes after the first %" PRIu64,
                    guard->machine->version, context->version, octo_err_text(err),
-                   guard_place()->node, size, stream->bytes);
+                   replica_name().text, size, stream->bytes);
     if (err != OCTO_ERR_OK) /* every block was verified before */
-        guard_fail("the machine refuses its own snapshot: restore says '%s' on " SAY_NODE
-                   " to the %u bytes after the first %" PRIu64 "%s",
-                   octo_err_text(err), guard_place()->node, size, stream->bytes,
+        guard_fail("the machine refuses its own snapshot: restore says '%s' on %s to the %u bytes "
+                   "after the first %" PRIu64 "%s",
+                   octo_err_text(err), replica_name().text, size, stream->bytes,
                    last && size == 0 ? " (the last piece may be empty)"
                    : last            ? ", the last piece"
                                      : " (a piece may end anywhere)");

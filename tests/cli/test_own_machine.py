@@ -77,6 +77,13 @@ class OwnMachine(unittest.TestCase):
     def test_snapshot_forgets_a_field(self):
         self.broken("forgets", "does not come back from its own snapshot", "field left out")
 
+    def test_a_replica_outside_the_cluster_is_no_node(self):
+        lines = run("forgets", "--seeds", "1..40", "--nodes", "5", "--keep-going", "--json").stdout.splitlines()
+        runs = [one for one in map(json.loads, lines) if "as it was" in one.get("why", "")]
+        self.assertTrue(any("a replica outside the cluster restores" in one["why"] for one in runs))
+        self.assertNotRegex("\n".join(lines), r"\bn0\b")
+        self.assertEqual(len({one["signature"] for one in runs}), 1)
+
     def test_snapshot_does_not_end(self):
         self.broken("stuck", "snapshot does not get on")
 

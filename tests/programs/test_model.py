@@ -209,6 +209,16 @@ class Memory(Model):
         self.assertIn("the simulator lacks memory", said)
         self.assertIn("seed 1: ok", said)
 
+    def test_a_list_names_the_limit_and_gets_no_defect(self):
+        if b"__asan_init" in (TOOLS / "octo-sim").read_bytes():
+            self.skipTest("a sanitizer needs terabytes of address space")
+        self.scenario(check="true")
+        for words in ["test.yaml"], ["--nodes", 3]:
+            done = self.tool("octo-sim", *words, "--findings", f"list{len(words)}", "--seeds", "1..2", status=3,
+                             preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (100 << 20,) * 2))
+            self.assertIn("ulimit -v allows 102400 KiB", done.stderr)
+            self.assertNotIn("defect", done.stdout + done.stderr)
+
     def test_a_limit_on_the_address_space_breaks_nothing(self):
         self.scenario(client="head -c 30000000 /dev/zero; echo\n" + REGISTER, clients=1)
         self.starve(1 << 22, "--scenario", "test.yaml")

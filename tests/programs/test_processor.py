@@ -83,7 +83,8 @@ class Processor(Case):
         self.assertEqual(len(re.findall(r"cpuid +c1 processor\[\d+\] has code at 0x\w+ in which cpuid would show the host",
                                         (self.folder / "run.trace").read_text())), 1)
         self.assertIn("warning   programs with code in which cpuid would show the host's processor: processor\n"
-                      "            This matters only for replays on another processor. Use ",
+                      "            This matters only for replays on another processor. Use a computer with the flag\n"
+                      "            cpuid_fault.\n",
                       self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, env=PATCH, status=0).stdout)
         self.scenario(check="$OCTO_FILES/processor late >/dev/null; $OCTO_FILES/processor late", time="100ms")
         self.assertEqual(self.run_seed(env=PATCH)["cpuid_leaks"], {"processor": 1})

@@ -49,8 +49,7 @@ void sim_observations_warn(FILE *out, const struct observations *all, uint64_t r
         if (kind == OBSERVED_CPUID_LEAK)
             fputs("            This matters only for replays on another processor. Use a computer "
                   "with the flag\n"
-                  "            cpuid_fault, or turn off generated code, as with "
-                  "NODE_OPTIONS=--jitless.\n",
+                  "            cpuid_fault.\n",
                   out);
     }
 }

@@ -1,6 +1,7 @@
 /* This keeps the first verdict of a run, and what explains it. */
 #include "sim/programs/verdict/verdict.h"
 #include "common/text/text.h"
+#include "sim/base/host_limits.h"
 #include "sim/workload/clients.h"
 #include "sim/scenario/masks.h"
 
@@ -64,7 +65,7 @@ void run_violated(struct octo_world *world, enum octo_property property, const c
         (void)operations_refuse(world, "%s: %s",
                                 panic_lacked_memory() ? "the simulator lacks memory"
                                                       : PANIC_INTERNAL_ERROR ": an assertion fails",
-                                why);
+                                panic_lacked_memory() ? sim_limit_of_memory() : why);
         return;
     }
     if (run_of(world)->model != NULL && run_of(world)->judgement->stall[0] == '\0')
