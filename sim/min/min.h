@@ -400,6 +400,7 @@ struct min_times {
     bool coarse;        /* Only faults and operations count, */
     octo_time_ns first; /* from this time on, */
     bool ended;         /* until the final reads begin. */
+    bool of_test;       /* The delays of threads count as faults. */
 };
 
 /* min_times_begin prepares *times for a run of the plan, and min_times_take is its survey's

@@ -4,6 +4,7 @@
  * search bisects the times of the run's events, and tries several futures at each step. It assumes
  * that a failure which has become certain stays so, and needs no knowledge of the protocol. */
 #include "sim/min/min.h"
+#include "sim/scenario/test_kinds.h"
 
 #include <stdlib.h>
 
@@ -14,8 +15,10 @@ struct effort {
     uint32_t steps;           /* of the bisection */
 };
 
-/* A replay of programs takes seconds. */
-static const struct effort usual = {16, 2, UINT32_MAX}, for_programs = {3, 0, 4};
+/* A replay of programs takes seconds. The story of a test blames the delay at the point, so that
+ * has to be exact. */
+static const struct effort usual = {16, 2, UINT32_MAX}, for_programs = {3, 0, 4},
+                           for_tests = {3, 0, 8};
 
 static void time_add(struct min_times *times, octo_time_ns time)
 {
@@ -39,12 +42,20 @@ void min_times_take(void *context, const struct trace_event *event)
     times->ended |= times->coarse && trace_is(event, "final");
     if (times->ended || event->at < times->first)
         return;
+    const bool is_fault =
+        trace_is(event, "fault") ||
+        (times->of_test && (trace_is(event, "preempt") || trace_is(event, "stall")));
     /* Only the instant before a fault shows that the fault itself is the point. */
-    if (times->coarse && event->at > times->first && trace_is(event, "fault"))
+    if (times->coarse && event->at > times->first && is_fault)
         time_add(times, event->at - 1);
-    if (!times->coarse || trace_is(event, "fault") || trace_is(event, "request") ||
-        trace_is(event, "reply") || trace_is(event, "boot") || trace_is(event, "calm"))
+    if (!times->coarse || is_fault || trace_is(event, "request") || trace_is(event, "reply") ||
+        trace_is(event, "boot") || trace_is(event, "calm"))
         time_add(times, event->at);
+}
+
+static bool is_of_test(const struct octo_plan *plan)
+{
+    return plan->options.host == OCTO_SIM_HOST_PROGRAMS && options_kind(&plan->options)->has_stalls;
 }
 
 /* Programs have many events, and few steps. Nothing before their plan's first line is likely to
@@ -52,9 +63,10 @@ void min_times_take(void *context, const struct trace_event *event)
 void min_times_begin(struct min_times *times, const struct octo_plan *plan)
 {
     *times = (struct min_times){.coarse = plan->options.host == OCTO_SIM_HOST_PROGRAMS,
+                                .of_test = is_of_test(plan),
                                 .first = OCTO_NEVER};
     time_add(times, 0);
-    for (uint32_t i = 0; i < plan->count && times->coarse; i++) {
+    for (uint32_t i = 0; i < plan->count && times->coarse && !times->of_test; i++) {
         if (plan->lines[i].at_ns != 0)
             times->first = octo_min_u64(times->first, plan->lines[i].at_ns);
     }
@@ -121,8 +133,9 @@ static size_t last_fault(const struct octo_plan *plan, const struct min_times *t
 /* For programs, the point is most often at the last fault, so the search looks there first. */
 static struct min_no_return bisect(const struct min_search *search, const struct min_times *times)
 {
-    const struct effort *effort =
-        search->best.options.host == OCTO_SIM_HOST_PROGRAMS ? &for_programs : &usual;
+    const struct effort *effort = times->of_test  ? &for_tests
+                                  : times->coarse ? &for_programs
+                                                  : &usual;
     size_t low = 0, high = times->count - 1; /* After the last event, the run has failed. */
     const size_t fault = times->coarse ? last_fault(&search->best, times) : times->count;
 
@@ -146,7 +159,9 @@ static struct min_no_return bisect(const struct min_search *search, const struct
 
 bool min_no_return_mark(struct octo_plan *plan, struct min_no_return point)
 {
-    const bool wide = point.after_ns != OCTO_NEVER && point.at_ns - point.after_ns > POINT_NS;
+    /* Each delay of a test makes a wide interval, in which nothing else is told. */
+    const bool wide = !is_of_test(plan) && point.after_ns != OCTO_NEVER &&
+                      point.at_ns - point.after_ns > POINT_NS;
 
     return point.at_ns == OCTO_NEVER || wide || plan_no_return_set(plan, point.at_ns);
 }

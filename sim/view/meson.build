@@ -8,6 +8,7 @@ view_sources = files('base64.c', 'clients.c', 'faults.c', 'history.c', 'line.c',
   'no_return.c', 'page.c', 'perfetto.c', 'read.c', 'roles.c', 'shiviz.c', 'story.c', 'story_causes.c', 'story_engine.c', 'story_facts.c',
   'operation_words.c', 'story_hits.c', 'story_lead.c', 'story_lead_linked.c', 'story_own_steps.c', 'story_words_faults.c',
   'output.c', 'routine.c', 'story_clues.c', 'story_words_programs.c', 'story_files.c', 'story_programs.c', 'story_roots.c',
+  'story_delays.c',
   'story_stacks.c', 'story_steps.c', 'story_verdict.c',
   'story_old_verdict.c', 'story_rounds.c', 'story_words.c', 'story_words_raft.c',
   'story_words_server.c', 'story_words_storage.c', 'tables.c', 'template.c') + log_line_sources + files('../base/fault_kinds.c', '../base/save.c')

@@ -25,6 +25,13 @@ static const struct mark_row *mark_find(const struct view *view)
     return NULL;
 }
 
+double no_return_time(const struct view *view)
+{
+    const struct mark_row *const mark = mark_find(view);
+
+    return mark != nullptr ? mark->time : 0;
+}
+
 void no_return_tell(struct story *story, uint32_t most)
 {
     static const char suffix[] = " [then the " MARK "]";

@@ -1,5 +1,6 @@
 /* The first lines of a story: what went wrong, what it took, and where to look. */
 #include "sim/base/fault_kinds.h"
+#include "sim/view/no_return.h"
 #include "sim/view/story_programs.h"
 
 #include <ctype.h>
@@ -421,7 +422,10 @@ static void decisive_add(const struct choice *choice, uint32_t fault)
     struct story *const story = choice->story;
     char label[SENTENCE_BYTES] = "", hit[SENTENCE_BYTES] = "";
 
-    if (fault == VIEW_NONE)
+    /* Without the point of no return, the last of several delays may be one of a final check. */
+    if (fault == VIEW_NONE ||
+        (story->view->of_test && is_told_delay(choice, fault) && no_return_time(story->view) == 0 &&
+         other_delay_find(choice, fault) != VIEW_NONE))
         return;
     story_add(label, "Fault at %.3f ms: ", story_time(story, fault) / 1000);
     lead_quote(choice, fault, label);
@@ -462,11 +466,12 @@ static void call_place_add(const struct choice *choice, uint32_t line, const cha
 static void thread_places_add(const struct choice *choice, uint32_t most)
 {
     char place[SENTENCE_BYTES];
+    uint32_t line = choice->focus;
 
-    for (uint32_t line = choice->focus + 1; line-- > 0 && most > 0;) {
-        if (!choice->told[line] ||
-            (choice->parts[line] != PART_STALL && choice->parts[line] != PART_PREEMPTION))
-            continue;
+    while (line != VIEW_NONE && !is_told_delay(choice, line))
+        line = line > 0 ? line - 1 : VIEW_NONE;
+    for (; line != VIEW_NONE && most > 0; line = other_delay_find(choice, line)) {
+
         const struct caller caller = caller_read(choice->story, line, CALLERS_MAX);
         thread_place_read(choice->story, line, place);
         story_add(lead_add(choice, line, "Look at: "),

@@ -530,6 +530,7 @@ static bool lines_choose(struct choice *choice)
     choice->test_fails = test_failure_find(choice);
     last_words_tell(choice);
     later_faults_forget(choice);
+    needless_delays_forget(choice);
     if (choice->calm != VIEW_NONE && !has_faults(choice))
         choice->parts[choice->calm] = PART_NONE;
     events_tell(choice);

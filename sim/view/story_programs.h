@@ -3,6 +3,7 @@
  *     story_programs.c        chooses operations and faults
  *     story_hits.c            chooses the likely causes among the faults, and what they hit
  *     story_own_steps.c       chooses the programs' calls on files and connections
+ *     story_delays.c          chooses among the delays of threads
  *     story_clues.c           chooses among the lines that the programs print
  *     story_words_programs.c  writes the sentences
  *     story_words_faults.c    writes those of faults
@@ -133,6 +134,13 @@ uint32_t send_repeated(const struct choice *choice, uint32_t line);
  * caller of that function. thread_places_equal ignores the line within the function. */
 void thread_place_read(struct story *story, uint32_t line, char text[SENTENCE_BYTES]);
 bool thread_places_equal(const char *one, const char *other);
+
+/* needless_delays_forget takes the delays after the point of no return out of `parts`.
+ * other_delay_find returns the last told delay before that of `line` that is in other functions, or
+ * VIEW_NONE. */
+void needless_delays_forget(struct choice *choice);
+bool is_told_delay(const struct choice *choice, uint32_t line);
+uint32_t other_delay_find(const struct choice *choice, uint32_t line);
 
 /* test_failure_find returns the line of output that says that the verdict's test has failed, or
  * VIEW_NONE. panic_write adds the message of choice->panic, and panic_place_write where it is. */

@@ -7,7 +7,7 @@ import re
 import shutil
 import unittest
 
-from scenario import BUILD, HERE, Case
+from scenario import BUILD, HERE, Case, execute
 
 KILL = "octo-plan 2\nscenario test.yaml\nbase calm\nquiet-ns 3000000000\ncrash by=n1 time=1s fault=kill down=100ms\n"
 # The lines of a plan, and what a story calls their faults.
@@ -15,6 +15,25 @@ NOUNS = {"crash|crash-at-io": "kills? |power loss|stops? with SIGTERM", "pause":
          "clock": "(shifted|drifting) clock|jump", "client-fault": "(killed|paused) client|clients? cut off",
          "damage|disk|file-fault": "(corrupted|unreadable) sector|(erased|full|slow) disk|failed|write",
          "action": "runs? of the action|changes? of", "release": "upgrade|rollback", "preemption": "(long )?delays? of"}
+# The idle thread lets a plan delay the final check too.
+RACE = """#include <pthread.h>
+#include <unistd.h>
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static int total;
+int get(void) { pthread_mutex_lock(&lock); int seen = total; pthread_mutex_unlock(&lock); return seen; }
+void *add(void *unused) { total = get() + 1; return unused; }
+void *idle(void *unused) { pause(); return unused; }
+int verify(void) { return get() != 2 && get() != 2; }
+int main(void)
+{
+    pthread_t threads[3];
+    for (int i = 0; i < 3; i++)
+        pthread_create(&threads[i], 0, i == 0 ? idle : add, 0);
+    pthread_join(threads[1], 0);
+    pthread_join(threads[2], 0);
+    return verify();
+}
+"""
 
 
 class Stories(Case):
@@ -42,6 +61,17 @@ class Stories(Case):
         self.assertIn("the cache is cold", self.viewed("bare.plan"))
         (self.folder / "bad.plan").write_text(plan.replace("\nroutine ", "\nroutine ?"))
         self.assertIn("routine needs", self.tool("octo-sim", "--replay", "bad.plan", status=2).stderr)
+
+    def test_a_race_is_blamed_on_its_own_delay_and_not_on_the_final_check(self):
+        (self.folder / "race.c").write_text(RACE)
+        execute("cc", "-pthread", "-o", "race", "race.c", cwd=self.folder, status=0)
+        env = {"OCTO_CACHE": str(self.folder / "cache")}
+        found = self.tool("octo-sim", "--jobs", 1, "--seeds", "1..1000", "--stall", 0, "--", "./race", status=1, env=env)
+        plan = re.search(r"(?m)^ *saved +(.*)", found.stdout + found.stderr)[1]
+        story = self.tool("octo-min", "--jobs", 1, plan, "-o", "short.plan", status=0, env=env).stdout.split("What happens:\n")[1]
+        self.assertRegex(story, r"Fault at .* is delayed .*\badd\b.*\n  Look at: .*\badd\b")
+        self.assertNotIn("verify", story)
+        self.assertEqual(self.viewed("short.plan"), story)
 
     def test_the_headline_of_a_stored_plan_has_its_faults_and_no_others(self):
         """A run that passes is told as if it failed at its end. The faults of two plans are those of their scenarios."""

@@ -303,6 +303,18 @@ class Stories(unittest.TestCase):
             r"ms  [^\n]*in get at a.go:1, called from add at b.go:1 \[the last of 2 ", "called from check at b.go:1\n", at_fault=None)
         self.assertNotIn("a.go:0", story)
 
+    def test_the_delays_of_a_final_check_are_not_blamed(self):
+        def trace(*point):
+            race, first, second = ([f"n1   caller n1 delay in get at a.go:1 <- {caller}",
+                                    "+n1 preempt thread 9 (t) is preempted for 1.000 ms in lock (t)"]
+                                   for caller in ("add at a.go:2", "check at a.go:3", "check at a.go:4"))
+            return of_programs("-- minimized plan", *race, *point, *first, *second, "n1 cites output").replace("clients=1", "clients=1 test")
+
+        story = self.tell(trace("+-- noreturn from-ns=4000000"), r"Faults: 1 delay", r"Fault at 4.000 ms: [^\n]* from add at",
+                          r"Look at: [^\n]* from add at", at_fault=None)
+        self.assertNotIn("check", story)
+        self.assertNotIn("Fault at", self.tell(trace(), r"Look at: [^\n]* from add at", at_fault=None))
+
     def test_a_crash_begins_with_its_message_and_its_place(self):
         for lines, message, place in (
                 (["thread 'main' panicked at /c/registry/src/index-1/db-1.0/src/a.rs:1:2:", "no such page", "note: run with"],
