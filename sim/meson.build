@@ -31,6 +31,7 @@ sim_sources = elf_sources + files(
   'defects/state.c',
   'defects/steering.c',
   'defects/symptom.c',
+  'defects/title.c',
   'engine/audit.c',
   'engine/availability.c',
   'engine/blocking.c',

@@ -1,4 +1,4 @@
-/* The symptom of a signature, and its title (cause.h). */
+/* The symptom of a signature (cause.h). */
 #include "sim/defects/cause.h"
 
 #include "sim/base/texts.h"
@@ -11,7 +11,6 @@
 #define LIVENESS    "liveness: "
 #define CLAUSES_MAX 32u
 #define ERRNO_MOST  133
-#define TITLE_BYTES 100u
 
 /* One check of an engine has these two signatures, by whether the read is among the final ones. */
 #define AUDIT_FAILS      "no-lost-write: the state after the faults is not what was acknowledged"
@@ -115,51 +114,4 @@ void cause_symptom(const char *signature, char symptom[OCTO_SIGNATURE_BYTES])
     else
         (void)snprintf(symptom, OCTO_SIGNATURE_BYTES, "%.*s exits: %s", (int)(status - plain),
                        plain, inner_error(rest + joint));
-}
-
-/* ---- Titles ---------------------------------------------------------------------------------- */
-
-static void replace(char text[CAUSE_TEXT_BYTES], const char *old, const char *new)
-{
-    char *const at = strstr(text, old);
-    char rest[CAUSE_TEXT_BYTES];
-
-    if (at == NULL)
-        return;
-    (void)snprintf(rest, sizeof rest, "%s", at + strlen(old));
-    (void)snprintf(at, CAUSE_TEXT_BYTES - (size_t)(at - text), "%s%.400s", new, rest);
-}
-
-const char *cause_title(const struct cause *cause, char text[CAUSE_TEXT_BYTES])
-{
-    static const char *const words[][2] = {
-        {"consistency: lost", "an acknowledged write is lost"},
-        {"consistency: resurrected", "deleted data returns"},
-        {"consistency: stale-read", "a read is stale"},
-        {"consistency: stale", "a key has an old value"},
-        {"consistency: duplicated", "an element is delivered twice"},
-        {"consistency: failed-but-present", "a write that failed has taken effect"},
-        {"consistency: ", "the history has the anomaly "},
-        {"crash: the command 'node' on #", "a node"},
-        {": its adapter on # exits", ""},
-        {" on # ", " "},
-        {" with status # without", " without"},
-        {" after healing", " after the faults"},
-    };
-    const char *const test = test_of_signature(cause->symptom);
-    const size_t property = strcspn(cause->symptom, ": ");
-
-    (void)snprintf(text, CAUSE_TEXT_BYTES, "%s%s", test != NULL ? test : cause->symptom,
-                   test != NULL ? " fails" : "");
-    for (size_t i = 0; test == NULL && i < sizeof words / sizeof words[0]; i++)
-        replace(text, words[i][0], words[i][1]);
-    if (test == NULL && strncmp(text, cause->symptom, property + 2) == 0 &&
-        begins_with(text + property, ": "))
-        memmove(text, text + property + 2, strlen(text + property + 2) + 1);
-    for (char *at = text; test == NULL && (at = strchr(at, '#')) != NULL;)
-        *at = 'N';
-    const char *const blank = strlen(text) > TITLE_BYTES ? memrchr(text, ' ', TITLE_BYTES) : NULL;
-    if (blank != NULL)
-        (void)snprintf(text + (blank - text), CAUSE_TEXT_BYTES - TITLE_BYTES, " ...");
-    return text;
 }

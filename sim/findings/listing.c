@@ -120,7 +120,7 @@ const char *listing_name(const struct findings *findings)
     return findings->list.scenario;
 }
 
-/* A service follows a test by its name, so that has nothing that changes from night to night. */
+/* A service follows a test by its name, so that has no status and no count. */
 void listing_junit(const struct findings *findings, struct junit_suite *suite)
 {
     for (struct walk walk = {.findings = findings}; walk_next(&walk);) {

@@ -5,9 +5,11 @@
 #include "sim/base/texts.h"
 #include "sim/defects/rank.h"
 #include "sim/defects/steering.h"
+#include "sim/defects/title.h"
 #include "sim/findings/source.h"
 #include "sim/formats/markdown.h"
 #include "sim/main/report/report.h"
+#include "sim/view/story_stacks.h"
 
 #include <octo_version.h>
 #include <ctype.h>
@@ -80,7 +82,7 @@ void defect_words(const struct defect_list *list, const struct defect *defect,
     const bool is_bound = defect->stage == DEFECT_EXAMINED && cause_need_count(&defect->cause) > 1;
 
     *words = (struct defect_words){.title = ""};
-    (void)cause_title(&defect->cause, words->title);
+    (void)defect_title(list, defect, words->title);
     if (defect->stage != DEFECT_WAITING)
         (void)snprintf(words->faults, sizeof words->faults, "%s%.750s", is_bound ? "at most " : "",
                        cause_text(&defect->cause, faults));
@@ -328,12 +330,11 @@ static void plain_write(const char *text, FILE *out)
 }
 
 /* An indented block can hold any text. Returns whether it has a line. */
-static bool block_write(const struct defect *defect, uint32_t parts, FILE *out)
+static bool block_write(const char *story, uint32_t parts, FILE *out)
 {
     bool any = false;
 
-    for (const char *line = defect->story; line != NULL && *line != '\0';
-         line = strchr(line, '\n') + 1) {
+    for (const char *line = story; *line != '\0'; line = strchr(line, '\n') + 1) {
         if ((story_part_of(line) & parts) == 0)
             continue;
         fprintf(out, "%s%.*s\n", begins_with(line, "  ") ? "  " : "    ", (int)strcspn(line, "\n"),
@@ -376,10 +377,13 @@ static void evidence_write(const struct defect_list *list, const struct defect *
 void report_markdown(const struct findings *findings, const struct defect *defect, FILE *out)
 {
     struct defect_words words;
+    char *const story = text_copy(defect->story != nullptr ? defect->story : "");
 
+    story_idle_stacks_remove(story);
     defect_words(&findings->list, defect, &words);
     if (begins_with(words.title, "a ") || begins_with(words.title, "an ") ||
-        begins_with(words.title, "the ") || begins_with(words.title, "no "))
+        begins_with(words.title, "the ") || begins_with(words.title, "no ") ||
+        begins_with(words.title, "two nodes "))
         words.title[0] = (char)toupper(words.title[0]);
     fputs("# ", out);
     plain_write(words.title, out);
@@ -392,17 +396,18 @@ void report_markdown(const struct findings *findings, const struct defect *defec
           out);
     if (defect->settings[0] != '\0')
         fprintf(out, "    %s\n", defect->settings);
-    if (!block_write(defect, STORY_SETTINGS, out) && defect->settings[0] != '\0')
+    if (!block_write(story, STORY_SETTINGS, out) && defect->settings[0] != '\0')
         fputc('\n', out);
     fputs("## Expected\n\n" TO_ADD "the promise, quoted from the manual.\n\n## Observed\n\n", out);
-    (void)block_write(defect, STORY_OBSERVED, out);
+    (void)block_write(story, STORY_OBSERVED, out);
     fputs("## Steps\n\nThe computers n1, n2 ... are nodes, and c1, c2 ... are clients.\n\n", out);
-    (void)block_write(defect, STORY_FAULTS, out);
-    (void)block_write(defect, STORY_STEPS, out);
+    (void)block_write(story, STORY_FAULTS, out);
+    (void)block_write(story, STORY_STEPS, out);
     fputs("## Cause\n\n", out);
-    fputs(block_write(defect, STORY_CAUSE, out)
+    fputs(block_write(story, STORY_CAUSE, out)
               ? TO_ADD "why that code, or a caller, is wrong; say if that is a guess.\n\n"
               : TO_ADD "the function, and why it is wrong; say if that is a guess.\n\n",
           out);
     evidence_write(&findings->list, defect, &words, out);
+    free(story);
 }

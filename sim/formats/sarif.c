@@ -55,18 +55,18 @@ static struct octo_json list_begin(struct buffer *buffer)
 }
 
 /* Returns the index of the result's rule, which it adds if that is new. */
-static size_t rule_find(struct sarif_log *log, const struct sarif_result *result, uint64_t symptom)
+static size_t rule_find(struct sarif_log *log, const struct sarif_result *result, uint64_t id)
 {
     for (size_t i = 0; i < log->rule_count; i++) {
-        if (log->symptoms[i] == symptom)
+        if (log->ids[i] == id)
             return i;
     }
-    uint64_t *const more = reallocarray(log->symptoms, log->rule_count + 1, sizeof *more);
+    uint64_t *const more = reallocarray(log->ids, log->rule_count + 1, sizeof *more);
     host_memory_require(more != nullptr);
     octo_assert(more != nullptr);
-    (log->symptoms = more)[log->rule_count] = symptom;
+    (log->ids = more)[log->rule_count] = id;
     struct octo_json rule = octo_json_open(&log->rules, nullptr);
-    octo_json_format(&rule, "id", "\"octo/%016" PRIx64 "\"", symptom);
+    octo_json_format(&rule, "id", "\"octo/%016" PRIx64 "\"", id);
     message_write(&rule, "shortDescription", result->title, false);
     message_write(&rule, "fullDescription", result->symptom, false);
     message_write(&rule, "help", HELP, false);
@@ -113,23 +113,23 @@ static void suppression_write(struct octo_json *item, const char *acceptance)
 void sarif_result_add(struct sarif_log *log, const struct sarif_result *result)
 {
     static const char *const levels[] = {"error", "warning", "note"};
-    const uint64_t symptom = octo_hash(result->symptom, strlen(result->symptom), 0);
+    const uint64_t id =
+        octo_mix(octo_hash(result->symptom, strlen(result->symptom), 0) ^ result->identity);
 
     if (log->rule_count == 0) {
         log->rules = list_begin(&log->rule_text);
         log->results = list_begin(&log->result_text);
     }
     struct octo_json item = octo_json_open(&log->results, nullptr);
-    octo_json_format(&item, "ruleId", "\"octo/%016" PRIx64 "\"", symptom);
-    octo_json_number(&item, "ruleIndex", rule_find(log, result, symptom));
+    octo_json_format(&item, "ruleId", "\"octo/%016" PRIx64 "\"", id);
+    octo_json_number(&item, "ruleIndex", rule_find(log, result, id));
     octo_json_text(&item, "level", levels[result->level]);
     octo_json_text(&item, "baselineState", result->is_new ? "new" : "unchanged");
     message_write(&item, "message", result->text, true);
     location_write(&item, result);
     /* GitHub reads only the fingerprint of this name. */
     struct octo_json fingerprints = octo_json_open(&item, "partialFingerprints");
-    octo_json_format(&fingerprints, "primaryLocationLineHash", "\"%016" PRIx64 ":1\"",
-                     octo_mix(symptom ^ result->identity));
+    octo_json_format(&fingerprints, "primaryLocationLineHash", "\"%016" PRIx64 ":1\"", id);
     octo_json_close(&fingerprints);
     suppression_write(&item, result->acceptance);
     octo_json_close(&item);
@@ -167,5 +167,5 @@ void sarif_log_end(struct sarif_log *log, int status, const char *trouble, FILE 
     }
     octo_json_close(&invocation);
     fputs("]}]}\n", out);
-    free(log->symptoms);
+    free(log->ids);
 }

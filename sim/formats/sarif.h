@@ -6,7 +6,7 @@
 #include "common/json/json.h"
 #include "sim/formats/buffer.h"
 
-/* Results with one symptom share a rule. */
+/* GitHub lists a result under the title of its rule, so each symptom and identity has a rule. */
 struct sarif_result {
     const char *symptom, *title;
     const char *text;
@@ -22,7 +22,7 @@ struct sarif_result {
 struct sarif_log {
     struct buffer rule_text, result_text;
     struct octo_json rules, results;
-    uint64_t *symptoms; /* the digest of each rule's */
+    uint64_t *ids; /* of the rules */
     size_t rule_count;
 };
 

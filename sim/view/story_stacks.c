@@ -1,5 +1,8 @@
 /* The trace of stuck programs ends with their last errors and their stacks, and so does its story.
  */
+#include "sim/view/story_stacks.h"
+
+#include "sim/base/texts.h"
 #include "sim/view/output.h"
 #include "sim/view/routine.h"
 #include "sim/view/story_programs.h"
@@ -14,16 +17,24 @@ static uint32_t search_start(const struct story *story)
 }
 
 /* Many threads of a healthy server wait as well, so only some waits single one out. */
-static bool is_suspect(const struct story *story, const char *heading)
+static bool has_sign(const char *heading)
 {
     static const char *const signs[] = {" a lock", "Lock", " spin", " to send on a channel",
                                         " unusually long timeout"};
-    const char *const why = story->subject.why;
-    bool has_sign = strncmp(why, "a client ", 9) == 0 || strstr(why, " has a deadlock") != NULL;
+    bool has = false;
 
     for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
-        has_sign |= strstr(heading, signs[i]) != NULL;
-    return has_sign && strstr(heading, " idle, ") == NULL;
+        has |= strstr(heading, signs[i]) != NULL;
+    return has && strstr(heading, " idle, ") == NULL && strstr(heading, " LockSupport.") == nullptr;
+}
+
+static bool is_suspect(const struct story *story, const char *heading)
+{
+    const char *const why = story->subject.why;
+
+    return has_sign(heading) ||
+           ((begins_with(why, "a client ") || strstr(why, " has a deadlock") != NULL) &&
+            strstr(heading, " idle, ") == NULL);
 }
 
 uint32_t story_stacks_place(struct story *story, char text[SENTENCE_BYTES])
@@ -119,4 +130,26 @@ void story_stacks_print(struct story *story, FILE *out)
 
     for (uint32_t line = 0; (line = story_stacks_next(story, line, text)) != VIEW_NONE; line++)
         fprintf(out, "  %s\n", text);
+}
+
+/* A heading has 4 spaces in front, and a frame 6. The lead repeats a heading after ", where ". */
+void story_idle_stacks_remove(char *story)
+{
+    char *const before = strstr(story, "\n  stacks: "), cited[SENTENCE_BYTES];
+    bool keeps = false;
+
+    if (before == nullptr)
+        return;
+    char *const first = strchr(before + 1, '\n') + 1, *line = first, *end = first;
+    for (size_t size; begins_with(line, "    "); line += size) {
+        size = strcspn(line, "\n") + 1;
+        if (line[4] != ' ') {
+            (void)snprintf(cited, sizeof cited, ", where %.*s", (int)size - 4, line + 4);
+            keeps = has_sign(cited) ||
+                    memmem(story, (size_t)(before + 1 - story), cited, strlen(cited)) != nullptr;
+        }
+        if (keeps)
+            end = (char *)memmove(end, line, size) + size;
+    }
+    memmove(end == first ? before + 1 : end, line, strlen(line) + 1);
 }

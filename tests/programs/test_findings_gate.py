@@ -156,7 +156,7 @@ class Gate(Findings):
         plan = (home / "failure.plan").read_text()
         self.parts("moved")
         old, new = self.find("16..16")
-        self.assertEqual((old["status"], new["status"], new["title"]), ("open", "open", old["title"]))
+        self.assertEqual((old["status"], new["status"], new["title"]), ("open", "open", old["title"] + " (defect 2)"))
         self.assertIn("same cause", old["note"])
         self.assertEqual((home / "failure.plan").read_text(), plan)
         self.assertFalse((self.folder / "found/waiting").exists())

@@ -3,6 +3,7 @@
 
 #include "sim/defects/steering.h"
 #include "sim/defects/tasks.h"
+#include "sim/defects/title.h"
 
 #include <string.h>
 
@@ -58,6 +59,22 @@ Test(causes, titles_are_plain)
         {EXITS "cannot start: flag file is empty", "a node exits: flag file is empty"},
         {"liveness: no write succeeds after healing", "the system does not recover"},
         {"test: TestForget", "TestForget fails"},
+        {"always: backup", "the check 'backup' fails"},
+        {"commit-monotone: #'s commit index goes back from # to #",
+         "a node's commit index goes back"},
+        {"election-safety: # and # are both leaders of term #",
+         "two nodes are both leaders of term N"},
+        {"durable-ack: # starts without entry # (term #) that it promised at event #",
+         "a node starts without entry N that it promised"},
+        {"machine: # seats are sold twice", "N seats are sold twice"},
+        {"machine: # crashes (abort) in 'apply'", "a node crashes (abort) in 'apply'"},
+        {"machine: the machine does not come back from its own snapshot as it was: # restores # "
+         "bytes and has the digest #",
+         "the machine does not come back from its own snapshot as it was"},
+        {EXITS "panic: runtime error: invalid memory address or nil pointer dereference in "
+               "storage.(*Compactor).mergeLevels",
+         "a node exits: runtime error: invalid memory address or nil pointer dereference in "
+         "storage.(*Compactor).mergeLevels"},
     };
 
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -66,6 +83,50 @@ Test(causes, titles_are_plain)
         cause_symptom(rows[i][0], cause.symptom);
         cr_assert_str_eq(cause_title(&cause, title), rows[i][1]);
     }
+}
+
+Test(causes, each_defect_has_a_title_of_its_own)
+{
+    static const struct {
+        struct cause cause;
+        enum defect_stage stage;
+        const char *title;
+    } rows[] = {
+        {{LOST, .classes = FAULT_SET(KILL)},
+         DEFECT_MINIMIZED,
+         "an acknowledged write is lost after a kill"},
+        {{LOST, FAULT_SET(POWER_LOSS), 1, 1, {{PLACE_LOST, "write", "log"}}},
+         DEFECT_MINIMIZED,
+         "an acknowledged write is lost after a power loss (lost write of log)"},
+        {{LOST, .classes = FAULT_SET(KILL)},
+         DEFECT_EXAMINED,
+         "an acknowledged write is lost after a kill (defect 3)"},
+        {{LOST, .classes = 0}, DEFECT_MINIMIZED, "an acknowledged write is lost with no fault"},
+        {{"machine: it is wrong", FAULT_SET(KILL), 1, 1, {{PLACE_AT_COMMAND, "", "buy"}}},
+         DEFECT_MINIMIZED,
+         "it is wrong, at the command buy"},
+        {{"machine: it is wrong", 0, 0, 1, {{PLACE_AT_COMMAND, "", "sell"}}},
+         DEFECT_MINIMIZED,
+         "it is wrong, at the command sell"},
+        {{"consistency: stale", .classes = FAULT_SET(KILL)},
+         DEFECT_MINIMIZED,
+         "a key has an old value"},
+        {{"consistency: stale", .classes = 0},
+         DEFECT_WAITING,
+         "a key has an old value (cause unknown)"},
+        {{"consistency: resurrected", .classes = 0}, DEFECT_WAITING, "deleted data returns"},
+    };
+    struct defect_list list = {};
+    char title[CAUSE_TEXT_BYTES];
+
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct defect *const defect = list_add(&list, 0);
+        defect->cause = rows[i].cause;
+        defect->stage = rows[i].stage;
+    }
+    for (size_t i = 0; i < COUNT(rows); i++)
+        cr_expect_str_eq(defect_title(&list, list.defects[i], title), rows[i].title);
+    list_free(&list);
 }
 
 Test(causes, a_run_is_explained_only_with_all_needs)

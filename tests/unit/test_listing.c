@@ -3,6 +3,7 @@
 
 #include "sim/defects/rank.h"
 #include "sim/findings/source.h"
+#include "sim/view/story_stacks.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -63,6 +64,30 @@ Test(listing, new_defects_lead_and_then_the_worst)
     order_check(&list, true, "7654321");
     order_check(&list, false, "5473621");
     list_free(&list);
+}
+
+#define LEAD \
+    "  Failure: x\n  Look at: ask, where thread 4 of c on c1 waits in read\n       1.000 ms  y\n"
+#define HEAD  "  stacks: where the programs wait\n"
+#define LOCK  "    thread 1 of s on n1 waits for a lock\n      commit\n      main\n"
+#define CITED "    thread 4 of c on c1 waits in read\n      ask\n"
+#define IDLE                                                     \
+    "    2 goroutines of s on n1 wait in a select\n      tick\n" \
+    "    thread 2 of s on n2 is idle, waiting for a lock\n    and 3 more; --stacks prints all\n"
+
+Test(listing, a_report_keeps_only_suspect_stacks)
+{
+    static const char *const rows[][2] = {{LEAD HEAD IDLE LOCK IDLE CITED, LEAD HEAD LOCK CITED},
+                                          {LEAD HEAD IDLE "edited\n", LEAD "edited\n"},
+                                          {LEAD HEAD, LEAD},
+                                          {LEAD, LEAD}};
+
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char *const story = strdup(rows[i][0]);
+        story_idle_stacks_remove(story);
+        cr_expect_str_eq(story, rows[i][1]);
+        free(story);
+    }
 }
 
 Test(listing, a_story_names_its_source_line)
