@@ -1,4 +1,4 @@
-/* The memory of a process, as sim/programs/stacks/ reads the stacks of Python and Go from it. The
+/* The memory of a process, as sim/programs/stacks/ reads the stacks of Python, Go and Java. The
  * input lies at BASE. Every walk ends, and the summary has only whole lines of printable text. */
 #include "fuzz/replay.h"
 #include "sim/programs/stacks/stacks.h"
@@ -37,16 +37,26 @@ static void stack_take(void *context, const struct source_stack *stack)
                 stack->thread != 0 ? &activity : NULL);
 }
 
-/* The first byte is the minor version of Python, or anything else for Go. */
+/* The first byte is the minor version of Python, 'J' for Java, or anything else for Go. The
+ * layout of Java follows it, in two bytes for each member. */
 static void summary_make(const uint8_t *data, size_t size, char *text, size_t capacity)
 {
-    static const struct guest_thread thread = {7, BASE, BASE + 0x700, 1};
+    static const struct guest_thread thread = {7, BASE, BASE + 0x700, 1, BASE + 0x740};
     static const char *const names[] = {"n1", "n2"};
     struct process process = {.bytes = data, .size = size};
     struct guest guest = {page_read, stack_take, &process, &thread, 1, .steps_left = STEPS};
 
-    if (size > 0 && !python_read(&guest, BASE, data[0]))
+    if (size > 0 && data[0] == 'J') {
+        struct java_layout layout;
+        java_layout_read(&guest, guest_word(&guest, BASE + 8), guest_word(&guest, BASE + 16),
+                         &layout);
+        layout.found = guest_word(&guest, BASE + 24);
+        for (uint64_t i = 0; i < JAVA_MEMBERS_MAX; i++)
+            layout.values[i] = guest_number(&guest, BASE + 32 + 2 * i, 2);
+        java_read(&guest, &layout);
+    } else if (size > 0 && !python_read(&guest, BASE, data[0])) {
         (void)go_read(&guest, go_module_find(&guest, BASE, BASE + size));
+    }
     guest_release(&guest);
     (void)summary_end(&process.summary, names, text, capacity);
 }

@@ -3,7 +3,13 @@ fatal_line_sources = files('logs/clean_line.c', 'logs/descriptions.c', 'logs/exc
   'logs/wrappers.c')
 test_reader_sources = files('logs/test_launchers.c', 'logs/test_lines.c', 'logs/test_patterns.c', 'logs/test_reports.c',
   'logs/test_runner.c', 'logs/test_table.c')
-stack_reader_sources = files('stacks/go.c', 'stacks/guest.c', 'stacks/python.c', 'stacks/summary.c')
+stack_reader_sources = files(
+  'stacks/go.c',
+  'stacks/guest.c',
+  'stacks/java.c',
+  'stacks/python.c',
+  'stacks/summary.c',
+)
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = answer_sources + fatal_line_sources + test_reader_sources + stack_reader_sources + files(
     'copier.c', 'engine.c', 'output.c', 'repeat.c', 'state.c',

@@ -3,8 +3,11 @@
 
 usage: test_stacks.py BUILD [CASE]...
 
-Languages is for the long stage `debugging`. It needs Go, a JDK and Node.js. OCTO_PYTHONS may list more interpreters.
+Languages is for the long stage `debugging`. It needs Go, a JDK and Node.js. OCTO_PYTHONS and OCTO_JAVAS
+may list more interpreters and JVMs.
 """
+import itertools
+import json
 import os
 import re
 import shutil
@@ -198,12 +201,46 @@ class Languages(Stacks):
                     f"    goroutine T of stuck on c1 waits in time.Sleep\n      main.main at {at['sleep']}\n"))
                 self.assert_looking_changes_nothing()
 
-    def test_a_jvm_and_node_get_one_line(self):
-        (self.folder / "Idle.java").write_text("class Idle { public static void main(String[] words) throws Exception {\n"
-                                               "Thread.sleep(1000000); } }\n")
-        execute("javac", "Idle.java", cwd=self.folder, status=0)
-        self.hangs("java -cp $OCTO_FILES Idle")
-        self.assertRegex(self.stacks(), r"^    java on c1: Octo cannot read the frames of a JVM.*jcmd.*\n$")
+    def javas(self):
+        execute("javac", "--release", 17, "-d", self.folder, HERE / "debugged/Stuck.java", status=0, timeout=None)
+        return [f"{java} -cp $OCTO_FILES" for java in ["java", *os.environ.get("OCTO_JAVAS", "").split()]]
+
+    def test_threads_of_java_in_the_interpreter_and_in_compiled_code(self):
+        at = self.lines("Stuck.java")
+        inlines = "-Xcomp -XX:CompileCommand=quiet -XX:CompileCommand=compileonly,Stuck*::*"
+        for java, flags in itertools.product(self.javas(), ["-Xint", "-Xbatch", f"{inlines} -XX:TieredStopAtLevel=1"]):
+            with self.subTest(java=java, flags=flags):
+                self.hangs(f"{java} {flags} Stuck wait")
+                self.assertEqual(re.sub(r"main\$\d|(?:(?<=for a lock)|(?<=sleep)), .*", "", self.stacks()), (
+                    "    3 threads of java on c1 wait in ReentrantLock.lock, without a timeout\n"
+                    f"      Stuck.borrow at {at['lock']}\n      Stuck.work at {at['work']}\n      Stuck.lambda$ at {at['lambda']}\n"
+                    f"    thread T of java on c1 waits for a lock\n      Stuck$Table.count at {at['monitor']}\n"
+                    f"      Stuck$Table.<clinit> at {at['rows']}\n      Stuck.query at {at['query']}\n"
+                    f"    thread T of java on c1 waits in Thread.sleep\n      Stuck.main at {at['sleep']}\n"))
+        self.assert_looking_changes_nothing()
+        everything = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--stacks", status=1).stdout
+        self.assertRegex(everything, r"Java in thread \d+\n(    .*\n)*    ThreadPoolExecutor.getTask at java/util/")
+
+    def test_a_thread_of_java_that_spins(self):
+        for java in self.javas():
+            self.hangs(f"{java} Stuck spin")
+            report = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, status=4, env={"OCTO_COMPUTE_SECONDS": "2"}).stdout
+            self.assertRegex(report, r"of java on c1 (spin|run)s\n      Stuck.spin\b.*\n      Stuck.main at ")
+
+    def test_the_story_of_a_lost_write_names_the_methods_of_java(self):
+        at = self.lines("Stuck.java")
+        (self.folder / "lost.plan").write_text("octo-plan 2\nscenario test.yaml\nbase calm\nquiet-ns 3000000000\n"
+                                               "crash by=n1 time=2s fault=power-loss down=100ms\n")
+        for java in self.javas():
+            self.scenario(node=f"[ -e ran ] && [ ! -s journal ] && echo octo: violated journal is empty; : >ran; : >>journal; sync; "
+                               f"{java} Stuck save; exec sleep 99", check="true", time="3s", more="faults:\n  power-loss: on\n")
+            runs = [json.loads(self.tool("octo-sim", "--replay", "lost.plan", "--json", "--memory-hash", *words).stdout)
+                    for words in ([], ["--trace", "trace"])]
+            self.assertEqual(*[(run["hash"], run["events"], run["memory_hash"]) for run in runs])
+            self.assertRegex(self.tool("octo-view", "trace", "--story", "-", status=0).stdout,
+                             f"Look at: where n1 .*journal .* in Stuck.save at {at['write']}, called from Stuck.main at {at['save']}")
+
+    def test_node_gets_one_line(self):
         self.hangs("node -e 'setTimeout(() => {}, 1e6)'")
         self.assertRegex(self.stacks(), r"^    \S+ on c1: Octo cannot read .* of Node.js\n$")
 

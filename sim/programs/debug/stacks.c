@@ -104,7 +104,7 @@ static void thread_print(const struct linux_thread *thread, struct shown *shown,
     free(text);
 }
 
-/* ---- The stacks of Python and Go ------------------------------------------------------------- */
+/* ---- The stacks of Python, Go and Java ------------------------------------------------------- */
 
 struct printing {
     struct shown shown[OWNER_TASK + 1];
@@ -119,6 +119,7 @@ static void language_stack_print(void *context, const struct source_stack *stack
                                         [OWNER_GOROUTINE] = "goroutine",
                                         [OWNER_TASK] = "task"};
     struct printing *const printing = context;
+    const char *const kind = stack->is_java ? "Java in thread" : kinds[stack->owner];
     const uint64_t id = stack->owner == OWNER_TASK ? ++printing->tasks : stack->id;
     bool is_users = stack->owner != OWNER_GOROUTINE;
     char *text = NULL;
@@ -129,19 +130,23 @@ static void language_stack_print(void *context, const struct source_stack *stack
     for (const struct source_frame *frame = stack->frames; frame < stack->frames + stack->count;
          frame++) {
         is_users |= strncmp(frame->function, "runtime.", 8) != 0;
-        fprintf(frames, "    %s at %s:%" PRIu32 "\n", frame->function, frame->file, frame->line);
+        if (frame->file[0] == '\0')
+            fprintf(frames, "    %s\n", frame->function);
+        else
+            fprintf(frames, "    %s at %s:%" PRIu32 "\n", frame->function, frame->file,
+                    frame->line);
     }
     fputs(stack->is_cut ? "    ...\n" : "", frames);
     const bool written = fclose(frames) == 0;
     octo_assert(written);
     if (is_users) {
-        fprintf(printing->out, "  %s %" PRIu64, kinds[stack->owner], id);
+        fprintf(printing->out, "  %s %" PRIu64, kind, id);
         if (stack->thread == 0)
             fputs(stack->is_parked ? " waits" : " can run", printing->out);
         else if (stack->owner == OWNER_GOROUTINE)
             fprintf(printing->out, " is on thread %d", stack->thread);
-        stack_print(text, &printing->shown[stack->owner],
-                    (struct owner){kinds[stack->owner], id, ""}, printing->out);
+        stack_print(text, &printing->shown[stack->owner], (struct owner){kind, id, ""},
+                    printing->out);
     }
     free(text);
 }

@@ -116,12 +116,28 @@ static void source_stack_take(void *context, const struct source_stack *stack)
         memcpy(function, frame->function, sizeof function);
         (void)snprintf(place, sizeof place, "%.90s at %.50s:%u", name_shorten(function),
                        slash != NULL ? slash + 1 : frame->file, frame->line);
+        if (frame->file[0] == '\0')
+            (void)snprintf(place, sizeof place, "%.90s", frame->function);
         callers_add(callers, frame->is_own ? place : NULL);
     }
 }
 
-/* Reading a language's stacks costs more. Python needs it, and the delays of a test gain their
- * lines in Go. */
+/* Says whether Python or Java may have called a place. A native library that Java has called keeps
+ * its own names, so generated code counts only if the thread is in it. */
+static bool is_of_runtime(const char *place, bool is_innermost)
+{
+    static const char *const files[] = {"(python",    "(libpython", "libjvm.so",
+                                        "libjava.so", "libnio.so",  "libnet.so"};
+
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        if (strstr(place, files[i]) != nullptr)
+            return true;
+    }
+    return is_innermost && strstr(place, "generated code at ") == place;
+}
+
+/* Reading a language's stacks costs more. Python and Java need it, and the delays of a test gain
+ * their lines in Go. */
 static struct text_line callers_read(const struct thread *thread, const char *step)
 {
     struct stack_frame frames[FRAMES_READ];
@@ -133,13 +149,13 @@ static struct text_line callers_read(const struct thread *thread, const char *st
     uint32_t count = stack_read(thread, frames, FRAMES_FIRST);
     for (uint32_t i = 0; i < count && native.count < FRAMES_SHOWN && !has_source; i++) {
         (void)place_name(thread->process, frames[i].address, place);
-        has_source = strstr(place, "(python") != NULL || strstr(place, "(libpython") != NULL;
+        has_source = is_of_runtime(place, i == 0);
         callers_add(&native, function_of(place));
         if (i + 1 == FRAMES_FIRST && !has_source)
             count = stack_read(thread, frames, FRAMES_READ);
     }
     if (has_source)
-        (void)language_stacks(thread->process, false, source_stack_take, &source, note);
+        (void)language_stacks(thread->process, thread, source_stack_take, &source, note);
     struct text_line *const names = source.count > 0 ? &source.names : &native.names;
     names_clean(names->text);
     return *names;

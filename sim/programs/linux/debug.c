@@ -103,7 +103,7 @@ uint32_t linux_thread_stack(const struct linux_thread *thread, struct stack_fram
 void linux_language_stacks(const struct linux_thread *thread, linux_stack_visitor *visit,
                            void *context, char note[LINUX_NOTE_BYTES])
 {
-    (void)language_stacks(thread->self->process, true, visit, context, note);
+    (void)language_stacks(thread->self->process, nullptr, visit, context, note);
 }
 
 void linux_thread_code(const struct linux_thread *thread, uint64_t address, struct linux_code *code)

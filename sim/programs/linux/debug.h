@@ -47,8 +47,8 @@ size_t linux_thread_read(const struct linux_thread *thread, uint64_t address, vo
 uint32_t linux_thread_stack(const struct linux_thread *thread, struct stack_frame *frames,
                             uint32_t most);
 
-/* linux_language_stacks visits the stacks that Python or Go keeps in a thread's process. The note
- * is "", or says why some are missing. */
+/* linux_language_stacks visits the stacks that Python, Go or Java keeps in a thread's process. The
+ * note is "", or says why some are missing. */
 #define LINUX_NOTE_BYTES 160u
 typedef void linux_stack_visitor(void *context, const struct source_stack *stack);
 void linux_language_stacks(const struct linux_thread *thread, linux_stack_visitor *visit,

@@ -4,6 +4,7 @@
  *     guest.c      the memory of a process that stands still
  *     python.c     the threads and tasks of CPython
  *     go.c         goroutines, also of a stripped program
+ *     java.c       the threads of HotSpot
  *     summary.c    what each stack waits for, and which ones a report shows
  */
 #ifndef OCTO_SIM_PROGRAMS_STACKS_STACKS_H
@@ -28,6 +29,8 @@ struct source_stack {
     int thread;     /* the thread that it is on, or 0 */
     bool is_parked; /* It is on none, and cannot run. */
     bool is_cut;    /* It has more frames. */
+    bool is_java;
+    bool awaits_lock; /* Its runtime says so. */
     uint32_t count;
     struct source_frame frames[SOURCE_FRAMES_MAX]; /* the innermost first */
 };
@@ -39,6 +42,7 @@ struct source_stack {
 struct guest_thread {
     int id;
     uint64_t address, stack, self; /* rip, rsp, and the base of fs, which is pthread_self() */
+    uint64_t base;                 /* rbp */
 };
 
 struct guest {
@@ -74,6 +78,23 @@ bool python_read(struct guest *guest, uint64_t runtime, uint32_t minor);
  * written in Go. go_read visits its goroutines, and returns false like python_read. */
 uint64_t go_module_find(struct guest *guest, uint64_t from, uint64_t to);
 bool go_read(struct guest *guest, uint64_t module);
+
+/* ---- java.c ---------------------------------------------------------------------------------- */
+
+constexpr uint32_t JAVA_MEMBERS_MAX = 64;
+
+/* Where a JVM has its data. This holds for all processes that have its file at one address. */
+struct java_layout {
+    bool is_known;
+    uint64_t found; /* a bit for each of `values` */
+    uint64_t values[JAVA_MEMBERS_MAX];
+};
+
+/* java_layout_read takes the values of gHotSpotVMStructs and gHotSpotVMTypes. java_read visits
+ * those of guest->threads that have frames of Java. */
+void java_layout_read(struct guest *guest, uint64_t fields, uint64_t types,
+                      struct java_layout *layout);
+void java_read(struct guest *guest, const struct java_layout *layout);
 
 /* ---- summary.c ------------------------------------------------------------------------------- */
 

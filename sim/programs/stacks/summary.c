@@ -85,6 +85,12 @@ static const struct known_wait {
     {"", "/queue.py", RANK_OTHER, NULL},
     {"Thread.join", "/threading.py", RANK_JOIN, NULL},
     {"join", "/threading.py", RANK_JOIN, NULL},
+    {"ReentrantLock.lock", "java/util/", RANK_LOCK, NULL},
+    {"ReentrantReadWriteLock$", "java/util/", RANK_LOCK, NULL},
+    {"Thread.join", "java/lang/", RANK_JOIN, NULL},
+    {"Thread.sleep", "java/lang/", RANK_SLEEP, NULL},
+    {"ServerSocket.accept", "java/net/", RANK_IDLE, NULL},
+    {"", "BlockingQueue.java", RANK_OTHER, NULL},
 };
 
 static const struct known_wait *known_wait_find(const struct source_stack *stack, uint32_t inner)
@@ -171,6 +177,8 @@ static enum rank rank_find(const struct source_stack *stack, const struct known_
         return known != NULL ? known->rank : stack->owner == OWNER_TASK ? RANK_ENDLESS : RANK_OTHER;
     if (activity->is_stuck)
         return RANK_STUCK;
+    if (stack->awaits_lock)
+        return RANK_LOCK;
     const enum rank rank = activity->is_helper && depth_count(stack) <= 1 ? RANK_IDLE
                            : known != NULL && activity->call != NULL      ? known->rank
                                                                           : call_rank(activity);

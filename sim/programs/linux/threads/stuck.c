@@ -103,42 +103,64 @@ static enum language go_visit(const struct process *process, struct guest *guest
     return LANGUAGE_NATIVE;
 }
 
-static bool is_unreadable(const struct process *process, char note[LINUX_NOTE_BYTES])
+/* A trace reads a stack at each call on a file, so the latest layout is kept. The first page of its
+ * table has addresses and offsets, which tell it from any other. */
+static enum language java_visit(const struct process *process, struct guest *guest,
+                                char note[LINUX_NOTE_BYTES])
 {
-    if (export_find(process, "JNI_CreateJavaVM") != 0)
-        (void)snprintf(note, LINUX_NOTE_BYTES,
-                       "Octo cannot read the frames of a JVM; at a stop, --exec '%.32s: jcmd 0 "
-                       "Thread.print' prints them",
-                       process->computer->name);
-    else if (export_find(process, "napi_module_register") != 0)
-        (void)snprintf(note, LINUX_NOTE_BYTES,
-                       "Octo cannot read the frames or the pending promises of Node.js");
-    return note[0] != '\0';
+    static thread_local struct java_layout layout;
+    static thread_local uint64_t digest;
+    const uint64_t fields = guest_word(guest, export_find(process, "gHotSpotVMStructs"));
+    uint64_t own = fields;
+
+    for (uint32_t offset = 0; offset < GUEST_PAGE_BYTES; offset += sizeof own)
+        own = octo_mix(own ^ guest_word(guest, fields + offset));
+    if (!layout.is_known || own != digest)
+        java_layout_read(guest, fields, guest_word(guest, export_find(process, "gHotSpotVMTypes")),
+                         &layout);
+    digest = own;
+    if (layout.is_known) {
+        java_read(guest, &layout);
+        return LANGUAGE_JAVA;
+    }
+    (void)snprintf(note, LINUX_NOTE_BYTES,
+                   "Octo cannot read the frames of this JVM; at a stop, --exec '%.32s: jcmd 0 "
+                   "Thread.print' prints them",
+                   process->computer->name);
+    return LANGUAGE_UNREAD;
 }
 
-enum language language_stacks(const struct process *process, bool with_tasks,
+enum language language_stacks(const struct process *process, const struct thread *only,
                               linux_stack_visitor *visit, void *context,
                               char note[LINUX_NOTE_BYTES])
 {
     struct reading reading = {process, visit, context};
-    struct guest guest = {page_read, stack_pass, &reading, .skips_tasks = !with_tasks,
+    struct guest guest = {page_read, stack_pass, &reading, .skips_tasks = only != nullptr,
                           .steps_left = READ_STEPS};
+    const bool is_jvm = export_find(process, "JNI_CreateJavaVM") != 0;
 
     note[0] = '\0';
-    if (is_unreadable(process, note))
+    if (!is_jvm && export_find(process, "napi_module_register") != 0) {
+        (void)snprintf(note, LINUX_NOTE_BYTES,
+                       "Octo cannot read the frames or the pending promises of Node.js");
         return LANGUAGE_UNREAD;
+    }
     struct guest_thread *const threads = calloc(process->computer->thread_count, sizeof *threads);
     octo_assert(threads != NULL);
     for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
+        if (is_jvm && only != nullptr && thread != only)
+            continue;
         const struct stack_frame frame = tracer_frame(thread->tracee);
         octo_assert(guest.thread_count < process->computer->thread_count);
-        threads[guest.thread_count++] = (struct guest_thread){
-            thread->id, frame.address, frame.stack, tracer_thread_pointer(thread->tracee)};
+        threads[guest.thread_count++] =
+            (struct guest_thread){thread->id, frame.address, frame.stack,
+                                  tracer_thread_pointer(thread->tracee), frame.base};
     }
     guest.threads = threads;
-    const uint64_t runtime = export_find(process, "_PyRuntime");
-    const enum language language = runtime != 0 ? python_visit(process, &guest, runtime, note)
-                                                : go_visit(process, &guest, note);
+    const uint64_t runtime = is_jvm ? 0 : export_find(process, "_PyRuntime");
+    const enum language language = is_jvm         ? java_visit(process, &guest, note)
+                                   : runtime != 0 ? python_visit(process, &guest, runtime, note)
+                                                  : go_visit(process, &guest, note);
     if (guest.steps_left == 0)
         (void)snprintf(note, LINUX_NOTE_BYTES, "it has more stacks than Octo reads");
     guest_release(&guest);
@@ -247,11 +269,11 @@ static void process_look(struct stack_summary *summary, const struct process *pr
 {
     struct look look = {.summary = summary, .process = process};
     char note[LINUX_NOTE_BYTES];
-    const enum language language = language_stacks(process, true, stack_take, &look, note);
+    const enum language language = language_stacks(process, nullptr, stack_take, &look, note);
 
     if (note[0] != '\0')
         summary_note(summary, origin_of(process), note);
-    if (language == LANGUAGE_GO || language == LANGUAGE_UNREAD ||
+    if (language == LANGUAGE_GO || language == LANGUAGE_JAVA || language == LANGUAGE_UNREAD ||
         (language == LANGUAGE_NATIVE && is_wrapper(process)))
         return;
     look.has_helpers = language == LANGUAGE_PYTHON || has_event_loop(process);

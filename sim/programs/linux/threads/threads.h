@@ -203,9 +203,10 @@ void names_clean(char *text);
 
 /* ---- stuck.c --------------------------------------------------------------------------------- */
 
-/* language_stacks is linux_language_stacks for a process that has threads. */
-enum language { LANGUAGE_NATIVE = 1, LANGUAGE_PYTHON, LANGUAGE_GO, LANGUAGE_UNREAD };
-enum language language_stacks(const struct process *process, bool with_tasks,
+/* language_stacks is linux_language_stacks for a process that has threads. If `only` is a thread,
+ * it may leave out all other stacks. */
+enum language { LANGUAGE_NATIVE = 1, LANGUAGE_PYTHON, LANGUAGE_GO, LANGUAGE_JAVA, LANGUAGE_UNREAD };
+enum language language_stacks(const struct process *process, const struct thread *only,
                               linux_stack_visitor *visit, void *context,
                               char note[LINUX_NOTE_BYTES]);
 
