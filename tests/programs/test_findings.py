@@ -294,6 +294,8 @@ class Folders(Findings):
             (defect,) = [one for one in defects if name in one["needs"]]
             self.assertEqual(defect["stage"], "minimized")
             self.assertRegex((self.folder / defect["plan"]).read_text(), f"Lost: .* {name}")
+            self.assertRegex(defect["title"], f" after .* of {name}")
+            self.assertRegex((self.folder / defect["plan"]).with_name("report.md").read_text(), f"^# .* of {name}")
         # The tries of the first plan may now meet the second defect, which does not keep the first one open.
         scenario = self.folder / "test.yaml"
         scenario.write_text(scenario.read_text().replace("echo x >>$name;", "echo x >>$name; [ $name = beta ] || sync;"))
