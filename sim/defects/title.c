@@ -29,29 +29,41 @@ static bool replace(char text[CAUSE_TEXT_BYTES], const char *old, const char *ne
     return at != nullptr;
 }
 
+static void phrases_replace(char text[CAUSE_TEXT_BYTES], const char *const phrases[][2],
+                            size_t count)
+{
+    for (size_t i = 0; i < count;)
+        i += !replace(text, phrases[i][0], phrases[i][1]);
+}
+
 /* A signature has '#' for each node and number. In Octo's own sentences the subject is a node, and
- * some phrases say nothing without their numbers. */
+ * some phrases say nothing without their numbers. A user's sentence keeps all its words. */
 static void numbers_reword(char text[CAUSE_TEXT_BYTES], const char *symptom)
 {
-    static const char *const phrases[][2] = {{"#'s ", "a node's "},
-                                             {" (term #)", ""},
-                                             {" (event #)", ""},
-                                             {" at event #", ""},
-                                             {" back from # to #", " back"},
-                                             {", on #", ""},
-                                             {" to the # bytes after the first #", ""},
-                                             {": # restores # bytes and has the digest #", ""}};
+    static const char *const of_oracles[][2] = {{"#'s ", "a node's "},
+                                                {" (term #)", ""},
+                                                {" (event #)", ""},
+                                                {" at event #", ""},
+                                                {" back from # to #", " back"}};
+    static const char *const of_guards[][2] = {
+        {"the snapshot of #'s frozen ", "the snapshot of a node's frozen "},
+        {" uses the allocator, on #", " uses the allocator"},
+        {" or the timer, on #", " or the timer"},
+        {" to the # bytes after the first #", ""},
+        {": # restores # bytes and has the digest #", ""}};
     static const char *const users[] = {"always: ", "assert: ", "machine: "};
     static const char *const verbs[] = {"# crashes (", "# does not return from "};
+    const bool is_users = begins_with_any(symptom, users, COUNT(users));
 
-    if (begins_with(text, "# and # "))
+    if (!is_users && begins_with(text, "# and # "))
         replace_at(text, text, strlen("# and #"), "two nodes");
-    else if (begins_with_any(symptom, users, COUNT(users))
-                 ? begins_with_any(text, verbs, COUNT(verbs))
-                 : begins_with(text, "# ") && !begins_with(text, "# of "))
+    else if (is_users ? begins_with_any(text, verbs, COUNT(verbs))
+                      : begins_with(text, "# ") && !begins_with(text, "# of "))
         replace_at(text, text, 1, "a node");
-    for (size_t i = 0; i < COUNT(phrases) && strstr(symptom, " exits") == nullptr;)
-        i += !replace(text, phrases[i][0], phrases[i][1]);
+    if (is_users)
+        phrases_replace(text, of_guards, COUNT(of_guards));
+    else if (strstr(symptom, " exits") == nullptr)
+        phrases_replace(text, of_oracles, COUNT(of_oracles));
     for (char *at = text; (at = strchr(at, '#')) != nullptr;)
         *at = 'N';
 }

@@ -67,6 +67,11 @@ Test(causes, titles_are_plain)
         {"durable-ack: # starts without entry # (term #) that it promised at event #",
          "a node starts without entry N that it promised"},
         {"machine: # seats are sold twice", "N seats are sold twice"},
+        {"always: # and # hold one seat", "N and N hold one seat"},
+        {"always: account #'s balance goes back from # to #, on #",
+         "account N's balance goes back from N to N, on N"},
+        {"machine: compact changes the digest or the timer, on #",
+         "compact changes the digest or the timer"},
         {"machine: # crashes (abort) in 'apply'", "a node crashes (abort) in 'apply'"},
         {"machine: the machine does not come back from its own snapshot as it was: # restores # "
          "bytes and has the digest #",
