@@ -162,6 +162,11 @@ Test(fatal_line, a_wrapper_of_a_runtime_is_not_the_name)
          "\"a gap\".\n    at a (node:internal:106:37) {\n  code: 'ERR_UNHANDLED_REJECTION'" NODE_END, "Error: a gap"},
         {"Error [ERR_UNHANDLED_ERROR]: Unhandled error. ('a gap')\n    at a.js:1:27 {" NODE_END, "Error: a gap"},
         {"Error: cannot start\n    at a.js:1:7 {\n  [cause]: RangeError: a gap" NODE_END, "Error: cannot start"},
+        {"AbortError: only logged\n+5000\nError: cannot start\n    at a.js:1:7 {\n  [cause]: RangeError: a gap" NODE_END,
+         "Error: cannot start"},
+        {"thread 'worker' panicked at src/log.rs:1:5:\na gap\nthread 'main' panicked at src/main.rs:2:4:\n"
+         "no log: JoinError::Panic(Id(9), \"a gap\", ...)", "panicked at src/main.rs:#:#: no log: a gap"},
+        {"Error: JoinError::Panic(Id(9), \"a gap\", ...)", "Error: a gap"},
         {NULL, NULL}});
     uncaught_check((const struct row[]){
         {"Exception in thread Thread-1 (serve):\n" GROUP, "ValueError: the log has a gap"},

@@ -50,6 +50,7 @@ void command_reset(struct octo_world *world, uint32_t computer)
 
     state->incarnation++;
     state->last_line[0] = '\0';
+    state->wrappers = (struct wrappers){};
     state->fatal = (struct fatal_line){.at = 0};
     uncaught_restart(&state->uncaught);
     state->started = world->now;

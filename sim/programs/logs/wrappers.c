@@ -1,5 +1,6 @@
 #include "sim/programs/logs/wrappers.h"
 
+#include "common/text/text.h"
 #include "sim/base/texts.h"
 
 #include <fnmatch.h>
@@ -87,15 +88,32 @@ static const char *node_unwrap(struct wrappers *wrappers, const char *line, cons
         wrappers->inside = WRAPPER_OF_NODE;
     else if (wrappers->inside == WRAPPER_OF_NODE && strcmp(text, "[errors]: [") == 0)
         wrappers->inside = WRAPPER_LIST_OF_NODE;
-    else if (wrappers->inside == WRAPPER_OF_NODE && strcmp(line, "}") == 0)
+    else if (wrappers->inside == WRAPPER_OF_NODE && text == line) /* Properties are indented. */
         wrappers->inside = WRAPPER_NONE;
     return line;
+}
+
+/* Tokio repeats the panic of a task as `JoinError::Panic(Id(9), "a gap", ...)`. */
+static const char *tokio_unwrap(struct wrappers *wrappers, const char *line)
+{
+    const char *const wrapper = strstr(line, "JoinError::Panic(Id(");
+    const char *const message = wrapper != nullptr ? after(wrapper, "), \"") : nullptr;
+    const char *const end = message != nullptr ? strstr(message, "\", ...)") : nullptr;
+
+    if (end == nullptr)
+        return line;
+    wrappers->line[0] = '\0';
+    (void)octo_append(wrappers->line, sizeof wrappers->line, "%.*s%.*s", (int)(wrapper - line),
+                      line, (int)(end - message), message);
+    return wrappers->line[0] != '\0' ? wrappers->line : line;
 }
 
 const char *wrappers_remove(struct wrappers *wrappers, const char *line)
 {
     const char *const text = line + strspn(line, " ");
 
-    return text > line && (*text == '+' || *text == '|') ? python_unwrap(wrappers, line, text)
-                                                         : node_unwrap(wrappers, line, text);
+    if (text > line && (*text == '+' || *text == '|'))
+        return python_unwrap(wrappers, line, text);
+    const char *const inner = node_unwrap(wrappers, line, text);
+    return inner != line ? inner : tokio_unwrap(wrappers, line);
 }
