@@ -480,6 +480,7 @@ class Existing(Case):
 
     def test_only_a_test_that_runs_and_passes_shows_a_fix(self):
         for name, text, status in (("src/lib.rs - open", DOC_TESTS, 0), ("src/lib.rs - close", DOC_TESTS, 4),
+                                   ("src/lib.rs - open", DOC_TESTS.replace("close (line 30) - compile ... ok", "open (line 30) ... ignored"), 4),
                                    ("a", "1..2\nok 1 - a # EXPECTED FAILURE\nnot ok 2 - src/lib.rs - add", 4)):
             self.sim("--seed", 2, "-q", "-o", "../bug.plan", *self.suite(f"not ok 1 - {name}"), name="octo-min", status=0)
             self.sim("--verify", "../bug.plan", "--no-search", "--jobs", 1, *self.known("test: src/lib.rs - add"),

@@ -247,8 +247,20 @@ static bool nodes_went_on(const struct trial *trial, const struct plan_rate *rat
                                                  : "did not stop after SIGTERM");
 }
 
+/* All doc tests of an item of Rust have one name, so another one's pass shows nothing. */
+static bool is_doc_test(const struct octo_plan *plan)
+{
+    const char *const test = plan != nullptr ? test_of_signature(plan->expect) : nullptr;
+
+    return test != nullptr &&
+           (strstr(test, ".rs -") != nullptr || strstr(test, ".md -") != nullptr);
+}
+
 static bool none_is_left_out(const struct trial *trial, const struct plan_rate *rate, char *why)
 {
+    if (trial->result->failure.tests.skips > rate->skips && is_doc_test(trial->plan))
+        return miss(why,
+                    "more tests are ignored now, and the doc test that failed may be among them");
     return trial->result->sought != SOUGHT_NONE ||
            trial->result->failure.tests.skips <= rate->skips ||
            miss(why, "the output did not name the test that failed, so it may be among those that "
