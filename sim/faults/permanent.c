@@ -210,17 +210,31 @@ static void cut(struct octo_world *world, octo_node_id id, bool hears, bool hear
     }
 }
 
-/* Cuts some links between the node and the core, in one or both directions. Other nodes may still
- * follow it, and form a majority with it. */
-static void cut_ragged(struct octo_world *world, octo_node_id id)
+/* These are some links between the node and the core, in one or both directions. Other nodes may
+ * still follow it, and form a majority with it. */
+void permanent_links_find(const struct octo_world *world, octo_node_id id,
+                          uint16_t links[static OCTO_SIM_NODES_MAX + 1])
 {
     for (octo_node_id other = 1; other <= world->options.node_count; other++) {
-        const uint64_t links = part(world->permanent.bits, PART_LINKS + 16 * id + other);
-        if ((world->permanent.core & 1u << other) == 0 || (links & 1) != 0)
+        const uint64_t bits = part(world->permanent.bits, PART_LINKS + 16 * id + other);
+        if ((world->permanent.core & 1u << other) == 0 || (bits & 1) != 0)
             continue;
-        if ((links & 12) != 4)
+        if ((bits & 12) != 4)
+            links[id] |= (uint16_t)(1u << other);
+        if ((bits & 12) != 8)
+            links[other] |= (uint16_t)(1u << id);
+    }
+}
+
+static void cut_ragged(struct octo_world *world, octo_node_id id)
+{
+    uint16_t links[OCTO_SIM_NODES_MAX + 1] = {};
+
+    permanent_links_find(world, id, links);
+    for (octo_node_id other = 1; other <= world->options.node_count; other++) {
+        if ((links[id] >> other & 1) != 0)
             network_cut(world, id, other, true);
-        if ((links & 12) != 8)
+        if ((links[other] >> id & 1) != 0)
             network_cut(world, other, id, true);
     }
 }

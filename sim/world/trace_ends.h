@@ -57,6 +57,10 @@ void record_period(struct octo_world *world, struct fault_period period);
 void trace_partitions_end(const struct octo_world *world);
 /* trace_step_holds writes the line `holds`, which has the nodes and links of a step. */
 void trace_step_holds(const struct octo_world *world, uint32_t number);
+/* permanent_links_find (faults/permanent.c) adds the links that `partition-stays` cuts for a node.
+ * Bit b of links[a] is that from a to b. */
+void permanent_links_find(const struct octo_world *world, octo_node_id id,
+                          uint16_t links[static OCTO_SIM_NODES_MAX + 1]);
 
 /* ---- Disks ----------------------------------------------------------------------------------- */
 

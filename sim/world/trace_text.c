@@ -171,6 +171,17 @@ static void add_cut(struct text_line *line, const uint16_t *links)
     }
 }
 
+static void add_permanent_cut(const struct octo_world *world, struct text_line *line,
+                              octo_node_id id)
+{
+    static const uint16_t none[OCTO_SIM_NODES_MAX + 1];
+    uint16_t links[OCTO_SIM_NODES_MAX + 1] = {};
+
+    permanent_links_find(world, id, links);
+    if (memcmp(links, none, sizeof links) != 0)
+        add_cut(line, links);
+}
+
 void text_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,
                 uint64_t detail)
 {
@@ -182,6 +193,8 @@ void text_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a,
     text_add(&line, " detail=%" PRIx64, detail);
     if (world->schedule.partition_active && fault == world->schedule.partition_shape)
         add_cut(&line, world->schedule.links);
+    else if (fault == OCTO_FAULT_PARTITION_STAYS)
+        add_permanent_cut(world, &line, a);
     if (a != 0 && b != 0 && fault <= OCTO_FAULT_MESSAGE_CORRUPTED)
         text_add_name(&line, network_name(world));
     text_end(world, &line);

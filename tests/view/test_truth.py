@@ -60,6 +60,15 @@ def seeds(count):
     return range(first, last + 1)
 
 
+def links_of(fault):
+    """Returns the pairs of sender and receiver that the line of a fault gives."""
+    links = set()
+    for left, how, right in re.findall(r"([n\d+]+)([|>])([n\d+]+)", fault.partition(" cut=")[2]):
+        pairs = {(int(a), int(b)) for a in re.findall(r"\d+", left) for b in re.findall(r"\d+", right)}
+        links |= pairs | {(b, a) for a, b in pairs if how == "|"}
+    return links
+
+
 class Truth(Case):
     def setUp(self):
         super().setUp()
@@ -109,7 +118,8 @@ class Truth(Case):
                 self.assertEqual([band for band in cuts for time in times
                                   if band.begin < time < band.end and "flapping" not in band.kind], [], where)
             elif fate == "cut off":
-                ragged = [band for band in self.bands if band.kind == "partition-stays" and band.node in (sender, receiver)]
+                ragged = [band for band in self.bands if band.kind == "partition-stays"
+                          and (sender, receiver) in links_of(lines[band.line].text)]
                 self.assertTrue(any(band.begin <= dropped[sent] <= band.end for band in cuts + ragged), where)
             elif fate == "on its way":  # The link has not delivered what was sent a long time later.
                 self.assertLess(last_heard.get((sender, receiver), 0) - lines[sent].time, 3e6, where)
