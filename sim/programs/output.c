@@ -164,7 +164,7 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
         (void)fwrite(text, 1, size, world->hooks.diagnostics.output);
         (void)fputc('\n', world->hooks.diagnostics.output);
     }
-    run->judgement->tests.is_marked = text[0] == GO_ERROR_MARK;
+    tests_raw_line(world, text);
     size = line_clean(text, size);
     char *const masked = text_masked(run->programs, MASK_SECRETS_AND_FOLDERS, text, &size);
     line_follow(world, computer, text, masked != nullptr ? masked : text, errors);

@@ -14,6 +14,11 @@ void tests_begin(struct octo_world *world)
     results->unstarted = world->over;
 }
 
+void tests_raw_line(struct octo_world *world, const char *text)
+{
+    run_of(world)->judgement->tests.is_marked = text[0] == GO_ERROR_MARK;
+}
+
 bool tests_line(struct octo_world *world, const char *text)
 {
     struct test_reader *const reader = &run_of(world)->judgement->tests;

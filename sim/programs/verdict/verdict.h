@@ -180,6 +180,7 @@ void stacks_end(const struct octo_world *world);
  * test begins with it. tests_break is exit_break for the command. tests_none_ran is asked when the
  * command has passed, and returns true if it has made the run undecided. */
 void tests_begin(struct octo_world *world);
+void tests_raw_line(struct octo_world *world, const char *text); /* before it is cleaned */
 bool tests_line(struct octo_world *world, const char *text);
 void tests_break(struct octo_world *world, const struct linux_exit *exit, const char *who);
 bool tests_none_ran(struct octo_world *world, bool may_skip);
