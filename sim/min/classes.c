@@ -203,7 +203,8 @@ void min_classes(struct min_search *search, fault_set suspects)
 {
     search->tries = 1;
     min_start_anchor(&search->best, search->events);
-    search->is_cited = min_guess(search) && min_events_update(search);
+    search->is_cited =
+        (min_restart_guess(search) || min_guess(search)) && min_events_update(search);
     if (!search->is_cited) {
         min_effort_bound(search, END_RUNS);
         min_end_cut(search);

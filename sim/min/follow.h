@@ -196,6 +196,10 @@ bool min_lines_sooner(const struct min_search *search, struct octo_plan *plan);
  * events must be those of the best plan up to its last fault. */
 void min_victim_guess(struct min_search *search);
 
+/* If a node has exited as it started again, min_restart_guess tries only the crash before that, and
+ * says whether that has become the best plan. The events must be those of the best plan. */
+bool min_restart_guess(struct min_search *search);
+
 /* ---- classes.c ------------------------------------------------------------------------------- */
 
 /* min_classes examines the failure of a job, before min_programs shrinks it. min_end_cut

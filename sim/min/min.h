@@ -186,7 +186,7 @@ struct min_search {
     uint32_t tries;       /* A change to a plan of programs gets this many orders of threads. */
     bool guessed;         /* The waits of best are those of a guess, and not of the given run. */
     bool is_examined;     /* min_classes has tried each fault of best. */
-    bool is_cited;        /* min_guess has left only the operations that the verdict cites. */
+    bool is_cited;        /* A guess has left only the operations that matter. */
     bool thorough;        /* No step has a limit of effort. */
     uint64_t
         effort_ends; /* Unless this is 0, nothing is tried once min_pool_effort has reached it, */

@@ -132,6 +132,20 @@ class Folders(Findings):
         scenario.write_text(scenario.read_text().replace("mistakes 1", "mistakes 1 $list"))
         self.assertEqual([one["status"] for one in self.find("11..12")], ["open"])
 
+    def test_a_node_that_does_not_start_again_gets_one_early_crash_of_the_leader(self):
+        self.system()
+        self.scenario(3, "faults:\n  power-loss: on\nsteps:\n  - at 100ms pause n1 for 10ms\n", **{
+            "node": """if [ -e started ]; then [ -s epoch ] || { echo 'fatal: the epoch is empty'; exit 1; }
+                else echo 1 >epoch; : >started; sync started .; fi
+                [ $OCTO_NODE = 2 ] && echo leading; exec $OCTO_FILES/mistakes 3""",
+            "invoke": "exec $OCTO_FILES/workloads invoke", "workload": "set", "functions": "add, read", "load": "20/s",
+            "leader": "leading", "time": "4s", "last-restart": "off"})
+        (defect,) = self.find("1..6")
+        self.assertRegex(defect["needs"], r"^a power loss \(lost \w+ of epoch\)$")
+        self.assertEqual((defect["failed"], defect["tries"]), (10, 10))
+        plan = (self.folder / defect["plan"]).read_text()
+        self.assertEqual(re.findall(r"(?m)^(crash by=n\d|op) ", plan), ["crash by=n2", "op"], plan)
+
     def test_edited_files_stay_and_a_deleted_defect_is_forgotten(self):
         home = self.defect()
         edited = {path: path.read_text() + "# mine\n" for path in [*home.iterdir(), self.folder / "found/index.html"]}
@@ -182,7 +196,7 @@ class Folders(Findings):
         self.assertEqual([one["stage"] for one in self.entries(self.find(f"{last}..{last}"), "unsynced")], ["minimized"])
 
     def test_a_failure_is_listed_when_no_time_is_left_to_minimize_it(self):
-        # Each run computes for far more than a twentieth of the time, so none is examined.
+        # Each run computes for far more than a tenth of the time, so none is examined.
         self.scenario(check="true", node="i=0; while [ $i -lt 200000 ]; do i=$((i + 1)); done; echo 'error: it is all over'; exit 1")
         output = self.tool("octo-sim", "test.yaml", "--findings", "found", "--for", "1s", status=1).stdout
         self.assertRegex(output, r"1 unminimized failure in \d+ runs? .*\n +1  a node exits: it is all over +not minimized yet")
