@@ -527,7 +527,8 @@ static void minimizing_take(const struct taking *taking, struct defect *defect)
         defect->work.is_spent = defect->lacks_extras;
     } else if (kind != TASK_SHRINK) {
         further_run_take(taking, defect);
-    } else if (report->tries > 0 || defect->tries == 0) {
+    } else if (report->failed > 0 || defect->tries == 0 ||
+               (report->tries > 0 && defect->failed == 0)) {
         cause_place(taking, defect, nullptr);
     } else {
         defect->work.is_spent = report->finished || !taking->task->is_turn;

@@ -6,19 +6,21 @@
 #include <string.h>
 
 /* A task begins only while minimizing has had less than this percentage of the time of searching.
- * The differences keep time for a new symptom and for finishing an entry. */
-constexpr uint64_t NEW_PERCENT = 110;
-constexpr uint64_t SHRINK_PERCENT = 100;
+ * More seeds are worth little while nobody has had time for the failures of the earlier ones. */
+constexpr uint64_t UNRATED_PERCENT = 300;
+constexpr uint64_t BACKLOG_PERCENT = 200;
 constexpr uint64_t DOUBT_PERCENT = 90;
 
-constexpr uint64_t MOST_PERCENT = 60; /* of both together: then the minimizer's tasks are cut off */
-constexpr uint64_t SLOW_PERCENT = 25; /* of a command: a task that took so long in vain is slow */
+constexpr uint64_t SEARCH_PERCENT = 25; /* of both together: a task is cut off to leave so much */
+constexpr uint64_t SLOW_PERCENT = 25;   /* of a command: a task that took so long in vain is slow */
+constexpr uint64_t RECORD_SHARE = 200;  /* A run is slow if a command has time for fewer. */
 
-constexpr uint64_t ADVANCE_RUNS = 10; /* A task counts for so many, to have failures to choose. */
-constexpr uint64_t EXAMINE_RUNS = 20; /* With less time left, a failure is only recorded. */
+constexpr uint64_t ADVANCE_RUNS = 9;  /* The search is so far ahead, to have failures to choose. */
+constexpr uint64_t BACKLOG_RUNS = 4;  /* that wait in one entry */
+constexpr uint64_t EXAMINE_RUNS = 10; /* With less time left, a failure is only recorded. */
 constexpr uint64_t EXAMINE_RUNS_MOST = 80;     /* for a pass that cannot wait */
-constexpr uint64_t SHRINK_RUNS = 30;           /* With less, no plan is shrunk. */
-constexpr uint64_t TURN_RUNS = 150;            /* A turn of shrinking gets at least so many, */
+constexpr uint64_t SHRINK_RUNS = 30;           /* With less, no plan with a rate is improved. */
+constexpr uint64_t TURN_RUNS = 150;            /* A turn gets at least so many, */
 constexpr uint64_t TURN_NS = 60 * OCTO_SECOND; /* so much time, */
 constexpr uint64_t TURN_PERCENT = 25;          /* and so much of the time of searching. */
 constexpr uint64_t FINISH_PERCENT = 20; /* of the time that is left, for a task's last runs */
@@ -129,7 +131,9 @@ static bool is_urgent(const struct defect_list *list, const struct defect *entry
 enum rank : uint64_t {
     RANK_NONE,
     RANK_RETRY,
-    RANK_DOUBT, /* An open defect seems to explain the run. */
+    RANK_RATED,   /* The plan can show a fix already, but its turn has ended early. */
+    RANK_DOUBT,   /* An open defect seems to explain the run, */
+    RANK_BACKLOG, /* and many such runs wait. */
     RANK_SHRINK,
     RANK_KIN,                        /* An open defect has the symptom. */
     RANK_FINISH = UINT64_C(1) << 62, /* The plan is in its first turns. */
@@ -160,7 +164,9 @@ static uint64_t entry_rank(const struct defect_list *list, const struct defect *
     const uint64_t weight = !has_kin ? 8 : cause_is_specific(&entry->cause) ? 1 : 4;
     if (!has_kin || is_contested)
         return RANK_NEW + entry->runs * weight;
-    return is_unexplained ? RANK_KIN + entry->runs * weight : RANK_DOUBT;
+    if (is_unexplained)
+        return RANK_KIN + entry->runs * weight;
+    return entry->runs >= BACKLOG_RUNS ? RANK_BACKLOG : RANK_DOUBT;
 }
 
 static uint64_t plan_rank(const struct defect_list *list, const struct defect *defect)
@@ -177,6 +183,8 @@ static uint64_t plan_rank(const struct defect_list *list, const struct defect *d
         includes |= other != defect && defect_is_understood(other) &&
                     cause_explains(&other->cause, &defect->cause, true);
     }
+    if (defect->stage == DEFECT_EXAMINED && defect->failed > 0)
+        return includes ? RANK_SHRINK : RANK_RATED;
     if (defect->stage == DEFECT_EXAMINED && defect->work.turns >= FIRST_TURNS)
         return RANK_SHRINK;
     if (defect->stage == DEFECT_EXAMINED)
@@ -247,31 +255,51 @@ static enum task_kind kind_of(const struct defect_list *list, const struct defec
 {
     if (defect->stage == DEFECT_WAITING)
         return TASK_EXAMINE;
-    if (plan_rank(list, defect) > RANK_DOUBT)
-        return defect->stage == DEFECT_EXAMINED ? TASK_SHRINK : TASK_RETRY;
-    return defect->work.has_sample ? TASK_SAMPLE : TASK_RETRY;
+    if (defect->work.has_sample && plan_rank(list, defect) <= RANK_DOUBT)
+        return TASK_SAMPLE;
+    return defect->stage == DEFECT_EXAMINED ? TASK_SHRINK : TASK_RETRY;
 }
 
 /* Returns the time that a task of the minimizer may have now, or 0 if it has to wait. Without a
  * limit it never waits, so that the list of a single worker does not depend on the clock. All
- * workers may be minimizing, so each gets its part of what is left of the share. */
-static uint64_t allowance_ns(const struct schedule *schedule, uint64_t rank, bool examines)
+ * workers may be minimizing, so each leaves its part of the search's share, and `kept_ns`. */
+static uint64_t allowance_ns(const struct schedule *schedule, uint64_t rank, bool examines,
+                             uint64_t kept_ns)
 {
-    const uint64_t minimized = schedule->minimized_ns + ADVANCE_RUNS * schedule->run_ns;
-    const uint64_t percent = rank >= RANK_NEW    ? NEW_PERCENT
-                             : rank > RANK_DOUBT ? SHRINK_PERCENT
+    const bool is_unrated = rank >= RANK_KIN;
+    const uint64_t percent = is_unrated          ? UNRATED_PERCENT
+                             : rank > RANK_DOUBT ? BACKLOG_PERCENT
                                                  : DOUBT_PERCENT;
+    const uint64_t due_ns =
+        ADVANCE_RUNS * schedule->run_ns + schedule->minimized_ns / percent * 100;
     uint64_t left_ns = schedule->left_ns;
 
     if (is_shared(schedule)) {
-        if (schedule->run_ns == 0 || minimized / percent > schedule->searched_ns / 100)
+        const uint64_t searched_ns = schedule->searched_ns / schedule->jobs;
+        const uint64_t least_ns =
+            (searched_ns + schedule->minimized_ns / schedule->jobs + left_ns) / 100 *
+            SEARCH_PERCENT;
+        if (schedule->run_ns == 0 ||
+            (schedule->searched_ns < due_ns && !(is_unrated && searched_ns >= least_ns)))
             return 0;
-        const uint64_t used_ns = schedule->minimized_ns / schedule->jobs;
-        const uint64_t most_ns =
-            (used_ns + schedule->searched_ns / schedule->jobs + left_ns) / 100 * MOST_PERCENT;
-        left_ns = octo_min_u64(left_ns, most_ns - octo_min_u64(most_ns, used_ns));
+        left_ns -= octo_min_u64(left_ns, kept_ns + least_ns - octo_min_u64(least_ns, searched_ns));
     }
-    return left_ns / (examines ? EXAMINE_RUNS : SHRINK_RUNS) >= schedule->run_ns ? left_ns : 0;
+    return left_ns / (examines || is_unrated ? EXAMINE_RUNS : SHRINK_RUNS) >= schedule->run_ns
+               ? left_ns
+               : 0;
+}
+
+/* A recording takes two runs, which an examination would repeat. So if runs are slow, recordings
+ * wait for the end of the command. Returns the time to keep for them, or else 0. */
+static uint64_t recordings_ns(const struct defect_list *list, const struct schedule *schedule)
+{
+    uint64_t count = 0;
+
+    if (!is_shared(schedule) || schedule->run_ns <= schedule->for_ns / RECORD_SHARE)
+        return 0;
+    for (size_t i = 0; i < list->count; i++)
+        count += list->defects[i]->stage == DEFECT_WAITING && !list->defects[i]->has_story;
+    return 2 * count * schedule->run_ns / schedule->jobs;
 }
 
 /* Returns the time that is left for a task which cannot wait for the next command. */
@@ -288,14 +316,36 @@ static void limit_set(const struct schedule *schedule, struct task *task, uint64
 }
 
 /* A long command may be ended early, so one plan must not take all its share at once. */
+static uint64_t turn_ns(const struct schedule *schedule, uint64_t runs_ns)
+{
+    return octo_max_u64(octo_max_u64(TURN_NS, runs_ns), schedule->searched_ns / 100 * TURN_PERCENT);
+}
+
 static void turn_limit(const struct schedule *schedule, struct task *task)
 {
-    const uint64_t turn_ns = octo_max_u64(octo_max_u64(TURN_NS, TURN_RUNS * schedule->run_ns),
-                                          schedule->searched_ns / 100 * TURN_PERCENT);
+    const uint64_t most_ns = turn_ns(schedule, TURN_RUNS * schedule->run_ns);
 
-    task->is_turn = schedule->seeds_remain && task->for_ns > turn_ns;
+    task->is_turn = schedule->seeds_remain && task->for_ns > most_ns;
     if (task->is_turn)
-        task->for_ns = turn_ns;
+        task->for_ns = most_ns;
+}
+
+/* A rate is worth more than a smaller plan. So shrinking gets at most an equal part of the time,
+ * among the entries without a rate and one that is still to come. Each further turn gets twice as
+ * much, so that few rates are measured in vain. */
+static void shrinking_limit(const struct defect_list *list, const struct schedule *schedule,
+                            const struct defect *defect, struct task *task)
+{
+    uint64_t parts = 2;
+
+    for (size_t i = 0; i < list->count; i++)
+        parts += rank_of(list, list->defects[i]) >= RANK_KIN;
+    const uint64_t part_ns = task->limit_ns / parts * schedule->jobs / 2;
+    uint64_t shrink_ns = turn_ns(schedule, octo_min_u64(SHRINK_RUNS * schedule->run_ns, part_ns));
+    for (uint64_t i = 0; i < defect->work.turns && shrink_ns < task->for_ns; i++)
+        shrink_ns *= 2;
+    task->shrink_ns = shrink_ns < task->for_ns ? shrink_ns : 0;
+    task->is_turn |= task->shrink_ns != 0;
 }
 
 static void subject_name(const struct defect_list *list, const struct schedule *schedule,
@@ -332,8 +382,9 @@ static bool minimizing_choose(const struct defect_list *list, const struct defec
         const enum task_kind kind = kind_of(list, defect);
         const bool examines = kind == TASK_EXAMINE || kind == TASK_SAMPLE;
         const bool urges = kind != TASK_SAMPLE && is_urgent(list, defect);
-        const uint64_t left_ns =
-            urges ? urgent_ns(schedule) : allowance_ns(schedule, rank_of(list, defect), examines);
+        const uint64_t left_ns = urges ? urgent_ns(schedule)
+                                       : allowance_ns(schedule, rank_of(list, defect), examines,
+                                                      recordings_ns(list, schedule));
         if (left_ns == 0 && !urges)
             return false;
         if (kind != TASK_SAMPLE && store->is_edited(store->context, defect, true)) {
@@ -349,6 +400,8 @@ static bool minimizing_choose(const struct defect_list *list, const struct defec
             task->for_ns = urges ? EXAMINE_RUNS_MOST * schedule->run_ns
                                  : left_ns / 100 * (100 - FINISH_PERCENT);
         subject_name(list, schedule, defect, task);
+        if (is_shared(schedule) && !urges)
+            shrinking_limit(list, schedule, defect, task);
         task_listed_set(task, list, store);
         return true;
     }
@@ -360,7 +413,7 @@ static bool minimizing_choose(const struct defect_list *list, const struct defec
 static bool extras_choose(const struct defect_list *list, const struct defect_store *store,
                           const struct schedule *schedule, struct task *task)
 {
-    const uint64_t left_ns = allowance_ns(schedule, RANK_NONE, false);
+    const uint64_t left_ns = allowance_ns(schedule, RANK_NONE, false, 0);
 
     if (left_ns == 0 || (schedule->for_ns == 0 && schedule->seeds_remain))
         return false;
@@ -385,11 +438,15 @@ static bool extras_choose(const struct defect_list *list, const struct defect_st
     return false;
 }
 
-/* A failure that has to wait gets its plan at once, even if the time is over. */
+/* A failure that has to wait gets its plan, even if the time is over. */
 static bool recording_choose(const struct defect_list *list, const struct schedule *schedule,
                              struct task *task)
 {
-    for (size_t i = 0; i < list->count && urgent_ns(schedule) != 0; i++) {
+    const uint64_t all_ns = recordings_ns(list, schedule);
+
+    if (urgent_ns(schedule) == 0 || (all_ns != 0 && schedule->left_ns > all_ns + schedule->run_ns))
+        return false;
+    for (size_t i = 0; i < list->count; i++) {
         struct defect *const entry = list->defects[i];
         struct failure *const failure = entry->stage == DEFECT_WAITING && !entry->has_story &&
                                                 !entry->work.is_busy && !entry->work.is_unrecorded

@@ -38,10 +38,11 @@ struct task {
     bool is_draft;      /* Nobody wants a plan with a rate, so the classes are enough. */
     uint32_t listed_count;
     struct cause listed[TASK_LISTED_MAX]; /* of the defects that the failure may turn out to be */
-    uint64_t for_ns;   /* for the minimizer, which then finishes its plan; 0: no limit */
-    bool is_turn;      /* That limit leaves time for another turn. */
-    bool has_rival;    /* An open defect with the same symptom needs no other faults. */
-    uint64_t limit_ns; /* After so long, it is cut off; 0: never */
+    uint64_t for_ns;    /* for the minimizer, which then finishes its plan; 0: no limit */
+    uint64_t shrink_ns; /* of that, for shrinking; the plan then gets its rate. 0: no limit */
+    bool is_turn;       /* Those limits leave time for another turn. */
+    bool has_rival;     /* An open defect with the same symptom needs no other faults. */
+    uint64_t limit_ns;  /* After so long, it is cut off; 0: never */
     char resume[DEFECT_RESUME_BYTES];
 };
 

@@ -415,6 +415,7 @@ static void assignment_complete(const struct loop *loop, struct assignment *assi
     assignment->ends_ns = task->limit_ns != 0 ? sim_clock_ns() + task->limit_ns : 0;
     if (loop->feed->minimizer_ns != 0) {
         task->for_ns = loop->feed->minimizer_ns;
+        task->shrink_ns = 0;
         assignment->ends_ns = sim_clock_ns() + loop->feed->task_ns;
     }
     task->is_draft = loop->feed->wants_only_causes && task->kind < TASK_SHRINK;

@@ -182,6 +182,7 @@ static void minimize(const struct errand *errand, struct task_report *report)
         .is_listed = task->listed_count > 0 ? is_listed : nullptr,
         .context = task,
         .for_ns = task->for_ns,
+        .shrink_ns = task->shrink_ns,
         .no_checkpoints = arguments->no_checkpoints,
         .output = folder_work_path(errand->folder, assignment->worker, DEFECT_PLAN, output),
         .html = folder_work_path(errand->folder, assignment->worker, DEFECT_DIAGRAM, html),

@@ -25,7 +25,8 @@ struct min_job {
     /* Unless this is NULL, the job ends as soon as it is true of the plan's cause. */
     bool (*is_listed)(const void *context, const struct cause *cause);
     const void *context;
-    uint64_t for_ns; /* 0: only the usual limit of work applies */
+    uint64_t for_ns;    /* 0: only the usual limit of work applies */
+    uint64_t shrink_ns; /* of that, between the examination and the rate of programs; 0: all */
     bool no_checkpoints;
     const char *output, *html; /* `html` may be NULL. */
     const char *home;          /* The diagram gives this path for the plan; NULL: `output`. */

@@ -68,12 +68,30 @@ static void stop(int signal)
     min_stop = 1;
 }
 
+/* The last phase measures the rate, which no turn cuts short. */
+static uint64_t phase_end_ms(const struct program *program, uint32_t percent)
+{
+    const uint64_t end_ms = program->limit_ms * percent / 100;
+
+    return program->turn_ms != 0 && percent < 100
+               ? octo_min_u64(end_ms, program->turn_began_ms + program->turn_ms * percent / 100)
+               : end_ms;
+}
+
+static void turn_begin(struct program *program, const struct min_search *search)
+{
+    if (search->job == nullptr || !min_is_of_programs(&search->best))
+        return;
+    program->turn_ms = search->job->shrink_ns / OCTO_MS;
+    program->turn_began_ms = min_elapsed_ms(program);
+}
+
 /* Stops the search once it has used `percent` of its limit. */
 static void stop_after(const struct program *program, uint32_t percent)
 {
     const uint64_t limit_events = program->limit_events * percent / 100;
     const uint64_t work = min_pool_work(program->pool) - program->work_before;
-    const uint64_t limit_ms = program->limit_ms * percent / 100;
+    const uint64_t limit_ms = phase_end_ms(program, percent);
     const uint64_t spent_ms = min_elapsed_ms(program);
     const uint64_t left_ms = spent_ms < limit_ms ? limit_ms - spent_ms : 1;
     const struct itimerval timer = {.it_value = {.tv_sec = (time_t)(left_ms / 1000),
@@ -311,6 +329,7 @@ static void job_shrink(struct program *program, struct min_search *search, struc
 
     if (job->examined != nullptr) {
         search->cause = job->examined;
+        turn_begin(program, search);
         shrink(program, search, summary);
         return;
     }
@@ -326,6 +345,7 @@ static void job_shrink(struct program *program, struct min_search *search, struc
         return;
     search->depth = job->depth;
     search->cause = &program->examined;
+    turn_begin(program, search);
     shrink(program, search, summary);
 }
 
@@ -353,6 +373,7 @@ static bool retreat(struct program *program, struct min_search *search)
 
     if (rate == NULL || 100 * rate->failed >= LOST_PERCENT * rate->tries)
         return false;
+    turn_begin(program, search);
     stop_after(program, RETREAT_PERCENT);
     if (program->limit_events != 0)
         min_pool_budget(program->pool, program->limit_events);

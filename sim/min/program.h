@@ -37,7 +37,9 @@ struct program {
     const struct arguments *arguments;
     uint64_t began_ns, began_cpu_ns;
     uint64_t limit_ms, limit_events; /* for the search; 0: none */
-    uint64_t work_before;            /* That of earlier phases does not count. */
+    uint64_t turn_ms,
+        turn_began_ms;    /* likewise for shrinking alone, which leaves time for a rate */
+    uint64_t work_before; /* That of earlier phases does not count. */
     struct min_pool *pool;
     struct min_milestones milestones;
     struct min_times times; /* of the best plan's run, for the point of no return */

@@ -331,7 +331,7 @@ Test(defects_time, slow_failures_leave_each_command_its_search)
             }
             const uint64_t percent =
                 100 * command.minimized_ns / (command.minimized_ns + command.searched_ns);
-            cr_assert_leq(percent, 60, "seed %" PRIu64 ": %" PRIu64, seed, percent);
+            cr_assert_leq(percent, 75, "seed %" PRIu64 ": %" PRIu64, seed, percent);
             cr_assert_leq(command.now_ns, command.for_ns + RUN_NS, "seed %" PRIu64, seed);
         }
         list_free(&command.list);
@@ -357,6 +357,109 @@ Test(defects_time, a_failure_that_was_too_slow_lets_the_others_finish_and_is_tri
         cr_assert(list_entry(&command.list, "check: slow")->work.is_cut_off);
     }
     list_free(&command.list);
+}
+
+static struct defect *check_add(struct defect_list *list, uint64_t number)
+{
+    char symptom[32];
+
+    (void)snprintf(symptom, sizeof symptom, "check: %" PRIu64, number);
+    return failure_add(list, number, symptom, 0);
+}
+
+Test(defects_time, the_search_yields_time_only_while_entries_lack_a_rate)
+{
+    static struct command command = {.for_ns = 20 * MINUTE, .quick_ns = 2 * MINUTE, .jobs = 1};
+    size_t rated = 0;
+
+    for (uint64_t number = 1; number <= 7; number++)
+        (void)check_add(&command.list, number);
+    while (command_step(&command)) {
+    }
+    for (size_t i = 0; i < command.list.count; i++)
+        rated += command.list.defects[i]->tries > 0;
+    cr_assert_eq(rated, 7);
+    cr_assert_eq(command.minimized_ns, 14 * MINUTE, "no time is left for extras");
+    command_continue(&command);
+    while (command_step(&command)) {
+    }
+    cr_assert_leq(command.minimized_ns, command.searched_ns + command.quick_ns);
+    list_free(&command.list);
+}
+
+static enum task_kind task_at(struct defect_list *list, struct schedule schedule, struct task *task)
+{
+    const struct defect_store store = store_of(list);
+
+    schedule.jobs = 1;
+    schedule.seeds_remain = true;
+    schedule.left_ns = schedule.for_ns - schedule.searched_ns - schedule.minimized_ns;
+    return schedule_next(list, &store, &schedule, task) == SCHEDULE_TASK ? task->kind : 0;
+}
+
+Test(defects_time, a_turn_that_ends_early_leaves_a_rate_and_lets_the_others_go_first)
+{
+    const struct schedule early = {20 * MINUTE, .searched_ns = 3 * MINUTE, .run_ns = 10 * RUN_NS};
+    struct defect_list list = {};
+    const struct defect_store store = store_of(&list);
+    static struct task task;
+    static struct task_report report = {TASK_DONE, .failed = 6, .tries = 20};
+    const struct defect *const hard = check_add(&list, 1);
+
+    for (uint64_t number = 2; number <= 4; number++)
+        (void)check_add(&list, number);
+    cr_assert(task_at(&list, early, &task) == TASK_EXAMINE && task.defect == hard->number);
+    cr_assert(task.shrink_ns > 0 && task.shrink_ns <= task.limit_ns / 4);
+    report.cause = task.cause;
+    results_take(&list, &store, &task, &report);
+    for (uint64_t number = 2; number <= 4; number++) {
+        cr_assert(task_at(&list, early, &task) == TASK_EXAMINE && task.defect == number);
+        task_end(&list, &task, 0);
+    }
+    const uint64_t last_ns = task.shrink_ns;
+    cr_assert(task_at(&list, early, &task) == TASK_SHRINK && task.defect == hard->number);
+    cr_assert(task.shrink_ns > last_ns);
+
+    /* A smaller plan that never fails does not take the place of that one. */
+    report.failed = 0;
+    report.finished = true;
+    results_take(&list, &store, &task, &report);
+    cr_assert(hard->failed == 6 && hard->work.is_spent);
+    list_free(&list);
+}
+
+Test(defects_time, harsher_runs_get_more_time_once_they_pile_up)
+{
+    const struct schedule even = {20 * MINUTE, .searched_ns = 5 * MINUTE,
+                                  .minimized_ns = 5 * MINUTE, .run_ns = RUN_NS};
+    struct defect_list list = {};
+    static struct task task;
+
+    (void)defect_add(&list, DEFECT_MINIMIZED, FAULT_SET(KILL));
+    for (uint64_t seed = 1; seed <= 4; seed++) {
+        cr_assert_eq(task_at(&list, even, &task), 0);
+        (void)failure_add(&list, seed, LOST, FAULT_SET(KILL) | FAULT_SET(FAILED_WRITE));
+    }
+    cr_assert_eq(task_at(&list, even, &task), TASK_EXAMINE);
+    list_free(&list);
+}
+
+Test(defects_time, a_slow_run_is_recorded_only_if_no_examination_can_come)
+{
+    struct schedule schedule = {20 * MINUTE, .searched_ns = 12 * RUN_NS, .run_ns = 12 * RUN_NS};
+    struct defect_list list = {};
+    static struct task task;
+    struct defect *const entry = check_add(&list, 1);
+
+    entry->has_story = false;
+    cr_assert_eq(task_at(&list, schedule, &task), 0);
+    schedule.searched_ns = schedule.for_ns - 2 * schedule.run_ns;
+    cr_assert_eq(task_at(&list, schedule, &task), TASK_RECORD);
+    task_end(&list, &task, 0);
+    check_add(&list, 2)->has_story = false;
+    schedule.searched_ns = schedule.run_ns = RUN_NS;
+    cr_assert_eq(task_at(&list, schedule, &task), TASK_RECORD);
+    list_free(&list);
 }
 
 /* The mark is for one of the entry's failures, so the status hangs on their examination. */
