@@ -525,8 +525,8 @@ struct octo_watch {
  * storage outside the block of the world. Only one world is watched at a time. */
 void octo_world_watch(struct octo_world *world, const struct octo_watch *watch);
 
-/* octo_sim_last_lines writes the final lines of a trace: the subject of a violation, the command
- * that reproduces the run, and the outcome. */
+/* octo_sim_last_lines writes the final lines of a trace: the subject of a violation, the counts of
+ * the summary, the command that reproduces the run, and the outcome. */
 void octo_sim_last_lines(const struct octo_sim_result *result, const char *command,
                          const struct octo_watch *watch);
 

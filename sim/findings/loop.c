@@ -292,7 +292,7 @@ static enum search_answer take(void *context, const struct search_run *run)
     const bool reruns = is_explained && run->ending == SEARCH_DONE &&
                         rerun_prepare(loop, seat, ticket, &result->run);
     if (!reruns)
-        seat->assignment.task.kind = 0;
+        seat->assignment.task = (struct task){};
     if (task->kind == TASK_SEED)
         seeds_note(loop);
     changes_settle(loop, task, &result->run);

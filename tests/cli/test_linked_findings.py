@@ -138,7 +138,8 @@ class Machines(Linked):
         for mistake, title in cases.items():
             with self.subTest(mistake):
                 self.build(STOCK, mistake)
-                [defect] = self.search(f"{SMALL} --seeds 1..4", 1, OCTO_CALLBACK_LIMIT="40ms")
+                limit = {"OCTO_CALLBACK_LIMIT": "40ms"} if mistake == "l" else {}  # A sanitizer's report takes longer.
+                [defect] = self.search(f"{SMALL} --seeds 1..4", 1, **limit)
                 self.assertIn(title, defect["title"])
                 self.build(STOCK, "")
                 self.assertEqual(self.search(f"{SMALL} --seeds 1..4", 0)[0]["status"], "fixed")

@@ -540,7 +540,7 @@ class Plans(FolderCase):
             self.assertEqual((done.returncode, done.stdout), (2, ""))
             self.assertIn("is named twice", done.stderr)
             self.assertEqual(self.plan.read_bytes(), whole)
-        for damage in (whole[:20] + b"\0" + whole[20:], whole + b"expect ok\n"):
+        for damage in (whole[:20] + b"\0" + whole[20:], whole + whole):
             self.plan.write_bytes(damage)
             self.assertEqual(sim("--replay", self.plan).returncode, 2)
         done = execute(PROGRAM, "--replay", "-", "--json", input=whole, text=False)
