@@ -13,6 +13,7 @@
 #define LOSSES_RUNS  2u
 
 #define DOWN_NS           (100 * OCTO_MS)
+#define EXIT_NS           (10 * OCTO_MS) /* An exit so soon after an error is its result. */
 #define LAST_RESTART_KILL 1u /* in `how=` */
 
 static fault_set class_of(const struct octo_plan *plan, uint32_t index)
@@ -141,6 +142,53 @@ static void power_losses_precede(struct min_search *search)
     (void)min_try(search, &plan, any ? MIN_ORDERS : 0, "deleting");
 }
 
+/* Returns the time of the file operation after which a disk error has made its node exit, or 0. */
+static octo_time_ns fatal_operation_time(const struct min_events *events,
+                                         const struct octo_plan_line *error)
+{
+    const octo_time_ns until = octo_max_u64(min_line_end(error), error->at_ns) + EXIT_NS;
+    octo_time_ns at = 0;
+    size_t exit = 0;
+
+    while (exit < events->count && (events->items[exit].event.kind != EVENT_EXIT ||
+                                    events->items[exit].event.node != error->key.actor ||
+                                    events->items[exit].at < error->at_ns))
+        exit++;
+    if (exit == events->count || events->items[exit].at > until)
+        return 0;
+    for (size_t i = 0; i < events->site_count && events->sites[i].events_before <= exit; i++)
+        at = events->sites[i].key.actor == error->key.actor ? events->sites[i].at : at;
+    return min_is_error(error) ? error->at_ns : at;
+}
+
+/* A node that exits at a disk error may only need the restart. So each such error becomes a kill
+ * just before the operation that has failed. */
+static void exits_kill(struct min_search *search, fault_set errors)
+{
+    bool any = false;
+
+    if ((classes_of(&search->best) & errors) == 0 || !min_events_update(search))
+        return;
+    struct octo_plan plan = min_plan_copy(&search->best);
+    for (uint32_t i = 0; i < plan.count; i++) {
+        const octo_time_ns at = (class_of(&plan, i) & errors) != 0
+                                    ? fatal_operation_time(search->events, &plan.lines[i])
+                                    : 0;
+        if (at == 0)
+            continue;
+        struct octo_plan_line kill =
+            plan_timed_line(OCTO_DECIDE_CRASH, OCTO_FAULT_KILL, plan.lines[i].key.actor);
+        kill.at_ns = at - 1;
+        plan_line_set(&kill, VALUE_DOWN, DOWN_NS);
+        min_lines_remove(&plan, i, i + 1);
+        min_line_insert(&plan, &kill);
+        any = true;
+        i = UINT32_MAX; /* The lines have moved, so the loop begins anew. */
+    }
+    min_anchors_set(&plan, search->events, ANCHOR_RARE | ANCHOR_EARLIER | ANCHOR_FOR_CUTS);
+    (void)min_try(search, &plan, any ? MIN_ORDERS : 0, "deleting");
+}
+
 /* The last of the disk errors becomes a kill, if no other is of its class. */
 static void last_error_kill(struct min_search *search, fault_set errors)
 {
@@ -179,6 +227,7 @@ void min_restarts_kill(struct min_search *search)
     classes_kill(search, fault_set_whole(FAULT_SET(POWER_LOSS)));
     power_losses_precede(search);
     classes_kill(search, fault_set_whole(FAULT_SET(SIGTERM)));
+    exits_kill(search, errors);
     const fault_set others = classes_of(&search->best) & ~errors & ~FAULT_SET_TIMING;
     if (others != 0 && (others & stops) == 0)
         classes_kill(search, errors);

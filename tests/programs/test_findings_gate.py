@@ -57,6 +57,13 @@ class Seven(Findings):
                             "steps:\n  - when n1 writes journal for the 6th time power off it for 100ms\n")
         self.assertEqual([one["needs"] for one in self.find("1..16")], ["a kill"])
 
+    def test_a_full_disk_that_only_ends_the_node_is_no_cause(self):
+        self.server("miscounted")
+        scenario = self.folder / "test.yaml"
+        scenario.write_text(scenario.read_text().replace("mix: swarm", "mix: none").replace('restart: "on"', 'restart: "off"')
+                            + "faults:\n  disk-full: on\n")
+        self.assertEqual([one["needs"] for one in self.find("1..48")], ["a kill"])
+
     def test_an_avoid_line_for_a_kill_excuses_no_missing_sync(self):
         self.server("miscounted")
         known = next(one for one in self.find("1..32") if re.fullmatch("(the last restart by )?a kill", one["needs"]))
