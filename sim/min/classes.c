@@ -13,8 +13,10 @@
 #define LOSSES_RUNS  2u
 
 #define DOWN_NS           (100 * OCTO_MS)
-#define EXIT_NS           (10 * OCTO_MS) /* An exit so soon after an error is its result. */
 #define LAST_RESTART_KILL 1u /* in `how=` */
+
+/* An exit within this time after an error is the result of that error. */
+#define EXIT_NS (10 * OCTO_MS)
 
 static fault_set class_of(const struct octo_plan *plan, uint32_t index)
 {
