@@ -307,7 +307,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--strict*
 	With *--replay*: if the plan is stale and no property was violated, give the
-	verdict *stale* and exit with status 5. Use this in regression tests.
+	verdict *stale* and exit with status 5. Use this in regression tests. With seeds
+	of the kernel: fail a run as soon as it is late or breaks a prediction.
 
 *--branch* _TIME_:_SEED_
 	Follow the seed or the plan up to this virtual time, at most 365 days, and
@@ -429,7 +430,8 @@ _host_
 	runs of servers in _server_runs_.
 
 _verdict_
-	"ok", "broken", "undecided" or, with *--strict*, "stale".
+	"ok", "broken", "suspected", "undecided" or, with *--strict*, "stale". A late run
+	also has _late_, which names the check.
 
 _property_, _event_, _why_
 	Details of the verdict. They are null where they do not apply.

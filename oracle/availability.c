@@ -86,32 +86,6 @@ void octo_nodes_say(const struct octo_oracles *oracles, const struct octo_node *
         used += (size_t)node_say(oracles, id, nodes[id - 1], text + used, size - used);
 }
 
-bool octo_oracles_waited(struct octo_oracles *oracles, uint64_t event, octo_time_ns waited,
-                         octo_time_ns bound, const struct octo_node *const *nodes)
-{
-    char detail[OCTO_WHY_BYTES - 128];
-
-    if (waited <= bound || !oracle_judges(oracles, OCTO_PROPERTY_AVAILABILITY))
-        return true;
-    octo_nodes_say(oracles, nodes, detail, sizeof detail);
-    octo_oracles_break(oracles, OCTO_PROPERTY_AVAILABILITY, event,
-                       ABOUT_STALL "an operation has waited for %" PRIu64
-                                   " ms beside a sound majority, and "
-                                   "%" PRIu64 " ms are enough%s",
-                       (uint64_t)(waited / OCTO_MS), (uint64_t)(bound / OCTO_MS), detail);
-    return false;
-}
-
-bool octo_oracles_waits(struct octo_oracles *oracles, uint64_t event, octo_time_ns asked,
-                        octo_time_ns now, const struct octo_node *const *nodes)
-{
-    const octo_time_ns since = octo_max_u64(asked, oracles->sound_since);
-
-    octo_assert(oracles->service_bound != 0);
-    return now <= since ||
-           octo_oracles_waited(oracles, event, now - since, oracles->service_bound, nodes);
-}
-
 /* Once a change to voters that do not answer is appended, there is no healthy majority, so waits
  * could not be checked. The simulator either forces changes itself, or checks that a server forces
  * only those that it was told to force (sim/octo/server/operator/results.c). */

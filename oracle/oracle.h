@@ -325,17 +325,10 @@ struct octo_service {
 /* octo_service_bound returns the bound in nanoseconds. */
 octo_time_ns octo_service_bound(const struct octo_service *service);
 
-/* octo_oracles_sound declares that a majority is healthy from the virtual time `since` on. */
+/* octo_oracles_sound declares that a majority is healthy from the virtual time `since` on. That
+ * limits the number of further leaders. */
 void octo_oracles_sound(struct octo_oracles *oracles, const struct octo_service *service,
                         octo_time_ns since);
-/* octo_oracles_waits reports that an operation that started at `asked` is still unanswered at
- * `now`. It returns false if that exceeds the bound. Call octo_oracles_sound first. `nodes` is the
- * same as for octo_nodes_say. */
-bool octo_oracles_waits(struct octo_oracles *oracles, uint64_t event, octo_time_ns asked,
-                        octo_time_ns now, const struct octo_node *const *nodes);
-/* octo_oracles_waited does the same for a caller that tracks sound majorities itself. */
-bool octo_oracles_waited(struct octo_oracles *oracles, uint64_t event, octo_time_ns waited,
-                         octo_time_ns bound, const struct octo_node *const *nodes);
 
 /* octo_oracles_quorums lists the sets of voters of every configuration that may be in force: the
  * committed one, and each later one that some log ends with. A set has bit n for node n. The list

@@ -59,6 +59,7 @@ sim_sources = elf_sources + files(
   'faults/claim.c',
   'faults/crashes.c',
   'faults/disk_damage.c',
+  'faults/doubts.c',
   'faults/exempt.c',
   'faults/fault_free.c',
   'faults/health.c',

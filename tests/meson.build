@@ -253,6 +253,9 @@ wrong_oracles = executable('octo-wrong-oracles', 'cli/wrong_oracles.c', dependen
 test('wrong-oracles', python, args: [runner, files('cli/test_wrong_oracles.py'), wrong_oracles], suite: ['cli', 'linked'],
   kwargs: usual)
 
+doubtful = executable('octo-doubtful-checks', 'cli/doubtful_checks.c', dependencies: farm, kwargs: plain, c_args: strict)
+test('doubts', python, args: [runner, files('cli/test_doubts.py'), doubtful], suite: ['cli', 'linked'], kwargs: usual)
+
 # Machines of users, each wrong in one way.
 own_machine = executable('octo-own-machine', 'cli/own_machine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])

@@ -68,7 +68,8 @@ enum octo_disk_state octo_wal_disk_state(const struct octo_wal *wal)
 
     if (wal->stage != OCTO_WAL_READY)
         return OCTO_DISK_STATE_UNKNOWN;
-    if (wal->health.refusing_ns >= patience)
+    /* A compaction may have made space since the last look. */
+    if (wal->health.refusing_ns >= patience && refuses(wal))
         return OCTO_DISK_STATE_FULL;
     return stalls(wal) ? OCTO_DISK_STATE_FAILED : OCTO_DISK_STATE_GOOD;
 }

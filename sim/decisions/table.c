@@ -162,6 +162,7 @@ bool plan_install(struct octo_world *world, const struct octo_plan *plan)
     if (plan->data_size > 0)
         memcpy(table->data, plan->data, plan->data_size);
     memcpy(table->probes, plan->marks, sizeof table->probes);
+    memcpy(table->expect, plan->expect, sizeof table->expect);
     world->plan = table;
     return source_keep(world, plan) && branches_install(world, plan) &&
            lines_install(world, plan, all + operations + faults);

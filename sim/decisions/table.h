@@ -57,6 +57,7 @@ struct octo_world_plan {
     octo_time_ns quiet_ns, stage_ns;
     uint32_t mask;
     bool probes[OCTO_MARK_COUNT]; /* coverage probes that the run must reach */
+    char expect[OCTO_SIGNATURE_BYTES];
     struct plan_slot *slots;
     uint8_t *data;
     struct plan_entry *faults; /* the timed ones, by time and then by line */

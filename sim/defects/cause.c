@@ -2,6 +2,7 @@
 
 #include "common/text/text.h"
 #include "sim/base/texts.h"
+#include "sim/results/signatures.h"
 #include "sim/results/tests.h"
 
 #include <stdio.h>
@@ -16,10 +17,11 @@
 #define PLACES_SHOWN 3u
 
 /* A state machine sees only commands, and an assertion names its place. So the faults that have led
- * there tell nothing apart. */
+ * there tell nothing apart. A prediction recurs whatever faults break it. */
 static bool is_of_any_faults(const struct cause *cause)
 {
-    return begins_with(cause->symptom, "machine: ") || begins_with(cause->symptom, "assert: ");
+    return begins_with(cause->symptom, "machine: ") || begins_with(cause->symptom, "assert: ") ||
+           sim_signature_is_suspicion(cause->symptom);
 }
 
 bool cause_is_specific(const struct cause *cause)

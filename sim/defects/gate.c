@@ -167,7 +167,7 @@ enum gate defect_gate(const struct defect_list *list, const struct defect *defec
 {
     const enum defect_status status = defect_status(defect);
 
-    if (defect->is_foreign || status == STATUS_KNOWN || status == STATUS_FIXED ||
+    if (defect->is_foreign || (status != STATUS_OPEN && status != STATUS_UNVERIFIED) ||
         gate_ignores(list, defect))
         return defect->work.is_owed ? GATE_UNVERIFIED : GATE_PASSES;
     return status == STATUS_OPEN       ? GATE_FAILS

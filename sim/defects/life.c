@@ -4,7 +4,7 @@
 
 const char *const defect_states[] = {"open",      "untried", "passed", "verified",
                                      "undecided", "recurs",  "fixed",  nullptr};
-const char *const defect_statuses[] = {"open", "unverified", "known", "fixed"};
+const char *const defect_statuses[] = {"open", "unverified", "suspected", "known", "fixed"};
 
 /* clang-format off */
 #define ROW(state, status, ...) [DEFECT_##state] = {STATUS_##status, {__VA_ARGS__, MARKS}}
@@ -42,7 +42,7 @@ void defect_step(enum defect_state *state, enum defect_event event)
     *state = life[*state].on[event].next;
 }
 
-enum defect_status defect_state_status(enum defect_state state, bool is_known)
+enum defect_status defect_state_status(enum defect_state state, enum defect_status excuse)
 {
-    return is_known && state != DEFECT_FIXED ? STATUS_KNOWN : life[state].status;
+    return excuse != STATUS_OPEN && state != DEFECT_FIXED ? excuse : life[state].status;
 }

@@ -43,10 +43,18 @@ bool defect_may(enum defect_state state, enum defect_event event);
 void defect_step(enum defect_state *state, enum defect_event event);
 
 /* This is what the user sees. The first gives the exit status 1, and the second 4. */
-enum defect_status { STATUS_OPEN, STATUS_UNVERIFIED, STATUS_KNOWN, STATUS_FIXED, DEFECT_STATUSES };
+enum defect_status {
+    STATUS_OPEN,
+    STATUS_UNVERIFIED,
+    STATUS_SUSPECTED,
+    STATUS_KNOWN,
+    STATUS_FIXED,
+    DEFECT_STATUSES
+};
 extern const char *const defect_statuses[DEFECT_STATUSES];
 
-/* The user may accept a defect in any state, and take that back, so this is no transition. */
-enum defect_status defect_state_status(enum defect_state state, bool is_known);
+/* The user may accept a defect in any state, and take that back, so this is no transition. Nor is
+ * the end of a suspicion. `excuse` is STATUS_KNOWN, STATUS_SUSPECTED, or STATUS_OPEN for none. */
+enum defect_status defect_state_status(enum defect_state state, enum defect_status excuse);
 
 #endif

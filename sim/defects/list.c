@@ -3,6 +3,7 @@
 #include "sim/base/arrays.h"
 #include "sim/base/texts.h"
 #include "sim/defects/marks.h"
+#include "sim/results/signatures.h"
 #include "sim/results/tests.h"
 
 #include <ctype.h>
@@ -566,7 +567,12 @@ void list_settle(struct defect_list *list)
 
 enum defect_status defect_status(const struct defect *defect)
 {
-    return defect_state_status(defect->state, defect->is_known);
+    const bool is_suspected = defect->runs <= 1 && defect->triage.mark != MARK_OPEN &&
+                              sim_signature_is_suspicion(defect->cause.symptom);
+
+    return defect_state_status(defect->state, defect->is_known ? STATUS_KNOWN
+                                              : is_suspected   ? STATUS_SUSPECTED
+                                                               : STATUS_OPEN);
 }
 
 size_t list_count(const struct defect_list *list, enum defect_status status)

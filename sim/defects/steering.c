@@ -13,10 +13,12 @@ static fault_set preventer_of(const struct defect_list *list, const struct defec
 }
 
 /* A rare defect hides no other, so leaving it out would only cost the search its faults. Only
- * linked code has runs enough to tell, and most of them have a delay. */
+ * linked code has runs enough to tell, and most of them have a delay. A suspicion has to get
+ * its chance to recur. */
 static bool is_rare(const struct defect_list *list, const struct defect *defect)
 {
-    return list->runs_with[FAULT_CLASS_DELAY] / RARE_ONE_IN > defect->work.plain_runs;
+    return list->runs_with[FAULT_CLASS_DELAY] / RARE_ONE_IN > defect->work.plain_runs ||
+           defect_status(defect) == STATUS_SUSPECTED;
 }
 
 /* A rule that has let its own defect through is too narrow. But the last checks of a run send any

@@ -59,10 +59,13 @@ static octo_time_ns sound_wait(const struct octo_world *world, const struct octo
     return (continues ? waiter->waited : 0) + (since < world->now ? world->now - since : 0);
 }
 
+/* If the run goes on, a wait that goes on too is overdue again. */
 static void violate(struct octo_world *world)
 {
     if (!world->engine->checks->check_waited(world, world->availability.counts.longest_ns))
         world->over = true;
+    else if (world->harms->doubts.are_allowed)
+        world->availability.overdue_at = 0;
 }
 
 /* A scenario that does not require recovery from its faults does not require answers during them

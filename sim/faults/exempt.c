@@ -253,7 +253,7 @@ struct case_counts *cases_of(const struct octo_world *world)
 
 const char *counted_check_text(size_t check)
 {
-#define COUNTED_CHECK_TEXT(name, text) text,
+#define COUNTED_CHECK_TEXT(name, text, kind) text,
     static const char *const texts[] = {COUNTED_CHECKS(COUNTED_CHECK_TEXT)};
 #undef COUNTED_CHECK_TEXT
 

@@ -6,7 +6,7 @@
 #ifndef OCTO_SIM_FAULTS_EXEMPT_H
 #define OCTO_SIM_FAULTS_EXEMPT_H
 
-#include "sim/faults/cases.h"
+#include "sim/faults/doubts.h"
 #include "sim/world/world.h"
 
 /* Bit flags. */
@@ -47,6 +47,7 @@ struct harms {
     uint32_t stopped_in[OCTO_SIM_NODES_MAX + 1]; /* their incarnations when they were stopped */
     uint32_t slowed; /* nodes whose disks have been slow since the last harms_look */
     struct case_counts cases;
+    struct doubts doubts; /* Only doubts.c writes these. */
 };
 
 /* harms_create returns NULL if the arena is full. */

@@ -8,6 +8,7 @@
  * Some of the operations are reserved for the phase. Each has to be answered within the engine's
  * bound, and clients do not give up meanwhile. */
 #include "sim/faults/claim.h"
+#include "sim/faults/exempt.h"
 #include "sim/workload/clients.h"
 #include "sim/world/trace_ends.h"
 
@@ -345,21 +346,23 @@ octo_time_ns permanent_timed_end(const struct octo_world *world)
     return world->permanent.sound_since + TIMED_BOUNDS * availability_bound(world);
 }
 
-/* If availability is checked, its verdict must come first, even if only part of a wait counts. */
+/* If availability is checked, its verdict must come first, even if only part of a wait counts. The
+ * faults of a late run stay until it may have exceeded the wide bound too. */
 bool permanent_overdue(const struct octo_world *world)
 {
     const bool exempt = (world->options.tuning.unjudged >> OCTO_PROPERTY_AVAILABILITY & 1) != 0 ||
                         world->availability.health.quorums.candidates == 0;
     const octo_time_ns asked = world->engine->clients_waiting(world);
+    const uint32_t bounds = STALL_BOUNDS * (world->harms->doubts.is_late ? BOUND_WIDTH : 1);
 
     if (world->swarm.timed_clients)
         return world->now >= permanent_timed_end(world);
     /* Clients that were never answered may keep their last operations for the healing phase. */
     if (asked == OCTO_NEVER && world->clients->acked == 0)
-        return world->now > world->permanent.sound_since + STALL_BOUNDS * availability_bound(world);
+        return world->now > world->permanent.sound_since + bounds * availability_bound(world);
     return asked != OCTO_NEVER &&
            world->now > octo_max_u64(asked, world->permanent.sound_since) +
-                            (exempt ? 1 : STALL_BOUNDS) * availability_bound(world);
+                            (exempt ? 1 : bounds) * availability_bound(world);
 }
 
 bool permanent_vacuous(const struct octo_world *world)

@@ -122,7 +122,8 @@ static enum sim_exit edit_conclude(struct findings *findings)
         return SIM_EXIT_USAGE;
     if (!arguments->merge)
         return SIM_EXIT_OK;
-    if (list_gate(list, GATE_FAILS) > 0 || findings->folder.failure != nullptr)
+    if (list_gate(list, GATE_FAILS) > 0 || findings->folder.failure != nullptr ||
+        (arguments->fail_on_warning && report_warns(list)))
         return SIM_EXIT_BROKEN;
     return list_gate(list, GATE_UNVERIFIED) > 0 || findings->folder.has_stray ||
                    findings->folder.missing > 0 || findings->folder.doubt != nullptr

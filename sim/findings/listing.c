@@ -64,7 +64,7 @@ static const char *status_of(const struct walk *walk)
 
     if (walk->defect->is_new)
         return "new";
-    if (walk->gate != GATE_PASSES || status == STATUS_KNOWN || status == STATUS_FIXED)
+    if (walk->gate != GATE_PASSES || (status != STATUS_OPEN && status != STATUS_UNVERIFIED))
         return defect_statuses[status];
     return status == STATUS_OPEN ? "open, but not new" : "unverified, but not due in this command";
 }

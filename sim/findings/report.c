@@ -8,6 +8,7 @@
 #include "sim/defects/title.h"
 #include "sim/findings/source.h"
 #include "sim/formats/markdown.h"
+#include "sim/main/report/cases.h"
 #include "sim/main/report/report.h"
 #include "sim/view/story_stacks.h"
 
@@ -33,6 +34,8 @@ static void note_write(const struct defect *defect, struct octo_text *out)
 {
     if (defect->work.is_owed)
         octo_text_add(out, "the time has ended before Octo could tell whether its cause is listed");
+    else if (defect_status(defect) == STATUS_SUSPECTED)
+        octo_text_add(out, SIM_SUSPECTED);
     else if (defect->state == DEFECT_UNTRIED)
         octo_text_add(out, "its plan has not been replayed yet; the next command goes on");
     else if (defect->state == DEFECT_PASSED && defect->note[0] == '\0')
@@ -70,7 +73,8 @@ bool report_warns(const struct defect_list *list)
     bool warns = false;
 
     for (size_t i = 0; i < list->count; i++)
-        warns |= list->defects[i]->proof.warnings[0] != '\0';
+        warns |= list->defects[i]->proof.warnings[0] != '\0' ||
+                 defect_status(list->defects[i]) == STATUS_SUSPECTED;
     return warns;
 }
 
@@ -91,7 +95,7 @@ void defect_words(const struct defect_list *list, const struct defect *defect,
     mark_write(&defect->triage, &(struct octo_text){words->mark, sizeof words->mark, 0});
     sighting_write("first", &defect->first_seen, &seen);
     sighting_write("last", &defect->last_seen, &seen);
-    if (defect->state != DEFECT_OPEN || defect->is_known)
+    if (defect->state != DEFECT_OPEN || defect_status(defect) != STATUS_OPEN)
         (void)snprintf(words->state, sizeof words->state, "%s", status_text(defect));
     else if (defect->tries > 0)
         (void)snprintf(words->state, sizeof words->state, "fails %" PRIu64 " of %" PRIu64,

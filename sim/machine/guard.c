@@ -2,6 +2,7 @@
  *
  * A machine's functions have no argument that is ours, so what runs is known by thread. A breach
  * ends the step at once, as a broken assert does: nobody goes on with a machine that is broken. */
+#include "sim/faults/doubts.h"
 #include "sim/machine/guard_state.h"
 #include "sim/machine/previous.h"
 #include "sim/octo/replicas.h"
@@ -543,17 +544,22 @@ static void restore_explain(const struct guard *guard, struct octo_verdict *verd
     }
 }
 
-void guard_verdict(const struct octo_world *world, struct octo_verdict *verdict)
+static void machine_explain(const struct octo_world *world, struct octo_verdict *verdict)
 {
-    *verdict = *world->engine->checks->verdict(world);
-    if (world->guard == NULL)
-        return;
     due_explain(&world->guard->due, world->guard->diverged, verdict);
     previous_explain(world, verdict);
     restore_explain(world->guard, verdict);
     host_reads_explain(&world->guard->host, verdict);
     if (world->over)
         growth_judge(&world->guard->growth, world->events, verdict);
+}
+
+void guard_verdict(const struct octo_world *world, struct octo_verdict *verdict)
+{
+    *verdict = *world->engine->checks->verdict(world);
+    if (world->guard != NULL)
+        machine_explain(world, verdict);
+    doubts_verdict(world, verdict);
 }
 
 void guard_probes(const struct octo_world *world, uint64_t probes[OCTO_OWN_MARKS_MAX])

@@ -187,7 +187,9 @@ static const struct command_flag flags[] = {
      COMMAND_SWITCH, INTO(pack_secrets)},
     {"replay", 0, "PLAN", "replay a plan, a bundle, or every plan in a folder; - is standard input",
      COMMAND_TEXT, INTO(replay), .wants = "the name of a file, or - for standard input"},
-    {"strict", 0, "", "with --replay, exit with status 5 if the plan no longer fits the code",
+    {"strict", 0, "",
+     "with --replay, exit with status 5 if the plan no longer fits the code; fail a seed of Octo's "
+     "kernel as soon as it is late or suspected",
      COMMAND_SWITCH, INTO(strict)},
     {"verify", 0, "PLAN",
      "run a plan, or each one in a folder, under other schedules, search its scenario, "

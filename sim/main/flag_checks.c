@@ -254,8 +254,9 @@ bool sim_flags_fit(const struct sim_program *program, uint32_t given)
              (arguments->many || given != 0 || arguments->scenario_name != NULL))
         text = "--replay takes the run from the plan, so it cannot be combined with --seed, "
                "--seeds, --scenario, --host, --nodes, --ops, --faults and the like";
-    else if (arguments->strict && arguments->replay == NULL)
-        text = "--strict is for a replay: give --replay PLAN";
+    else if (arguments->strict && arguments->replay == NULL &&
+             (arguments->findings != nullptr || arguments->options.host == OCTO_SIM_HOST_PROGRAMS))
+        text = "--strict is for --replay PLAN, or for --seed or --seeds of Octo's kernel";
     else if (arguments->many && arguments->record != NULL)
         text = "--record is for one run: give --seed, not --seeds";
     else if (arguments->check_determinism &&

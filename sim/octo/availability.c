@@ -96,11 +96,19 @@ octo_time_ns replicas_answer_bound(const struct octo_world *world)
 
 bool replicas_check_waited(struct octo_world *world, octo_time_ns waited)
 {
+    const octo_time_ns bound = replicas_answer_bound(world);
     const struct octo_node *nodes[OCTO_SIM_NODES_MAX];
+    char detail[OCTO_WHY_BYTES - 128];
 
+    if (waited <= bound) /* A later fault has added a term. */
+        return true;
     replicas_running(world, nodes);
-    return octo_oracles_waited(replicas_of(world)->oracles, world->events, waited,
-                               replicas_answer_bound(world), nodes);
+    octo_nodes_say(replicas_of(world)->oracles, nodes, detail, sizeof detail);
+    check_overdue(world, CHECK_AVAILABILITY, OCTO_PROPERTY_AVAILABILITY, waited, bound,
+                  ABOUT_STALL "an operation has waited for %" PRIu64
+                              " ms beside a sound majority, and %" PRIu64 " ms are enough%s",
+                  (uint64_t)(waited / OCTO_MS), (uint64_t)(bound / OCTO_MS), detail);
+    return !world->over;
 }
 
 void replicas_permanent_phase_began(struct octo_world *world, uint32_t broken)
@@ -112,10 +120,8 @@ void replicas_permanent_phase_began(struct octo_world *world, uint32_t broken)
     /* This also limits the number of leaders, which an operator changes at will. */
     if (replicas_of(world)->server == NULL)
         octo_oracles_sound(replicas_of(world)->oracles, &service, world->permanent.sound_since);
-    if (service.clocks_away != 0) {
+    if (service.clocks_away != 0)
         octo_oracles_drift(replicas_of(world)->oracles, PERMANENT_DRIFT_MAX_PPM);
-        case_exempted(world, CHECK_LOG_TIME);
-    }
 }
 
 /* ---- Lost data ------------------------------------------------------------------------------- */
@@ -153,136 +159,10 @@ static bool healed(struct octo_world *world, octo_node_id id, const struct octo_
     return contact->healed;
 }
 
-/* ---- Backlogs -------------------------------------------------------------------------------- */
-
-/* A leader yields after this many election timeouts without progress (kernel/raft/yield.c). */
-#define YIELD_TIMEOUTS 2u
-
-/* Returns the highest index that a majority of the nodes in undisturbed contact with the leader
- * knows to be committed. Without such a majority, it returns the leader's commit index. */
-static octo_index majority_commit(const struct octo_world *world, octo_node_id leader,
-                                  const struct octo_node_view *leading)
-{
-    const struct harms *const harms = world->harms;
-    octo_index commits[OCTO_SIM_NODES_MAX + 1] = {};
-    uint32_t reached = 0;
-    struct octo_node_view view;
-
-    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (harms->node_until[id] < harms->looked &&
-            harms->link_until[leader][id] < harms->looked && replica_look(world, id, &view)) {
-            commits[id] = octo_min_u64(view.commit, leading->commit);
-            reached |= 1u << id;
-        }
-    }
-    octo_index commit = leading->commit;
-    while (health_majority(world, reached)) {
-        octo_node_id lowest = (octo_node_id)__builtin_ctz(reached);
-        for (uint32_t set = reached; set != 0; set &= set - 1) {
-            if (commits[__builtin_ctz(set)] < commits[lowest])
-                lowest = (octo_node_id)__builtin_ctz(set);
-        }
-        commit = commits[lowest];
-        reached &= ~(1u << lowest);
-    }
-    return commit;
-}
-
-/* A leader replicates one window in each round trip, and a simulated window may be a single entry.
- * replicas_window sizes it for the clients' own entries and for links without faults. This returns
- * the time that its backlog may take because a fault has broken one of those premises:
- *
- * - Leaders that were deposed before they could commit have left their entries, and a follower may
- *   have missed many. A majority needs all of them before anything new commits.
- * - The leader's messages are so late that requests time out. Raft keeps it while it commits. */
-static octo_time_ns backlog_ns(const struct octo_world *world, octo_node_id leader,
-                               const struct octo_node_view *leading)
-{
-    const struct octo_config *const config = &replicas_of(world)->config;
-    const uint32_t window = config->append_entries_max * config->inflight_max;
-    const uint32_t usual = client_entries(world);
-    const octo_index last = replicas_of(world)->backlog.last;
-    const octo_time_ns late = octo_min_u64(permanent_message_delay(world, leader),
-                                           YIELD_TIMEOUTS * config->election_timeout_ns);
-    /* The followers that it reaches may be as late. */
-    const octo_time_ns round = replicas_round_ns(world) + ROUND_MESSAGES * late;
-    uint64_t rounds = late != 0 && leading->commit < leading->last &&
-                      (REQUEST_ROUNDS + usual / window) * round > patience_ns(world);
-
-    if (last >= leading->base + usual + window) {
-        const octo_index sent =
-            octo_max_u64(majority_commit(world, leader, leading), leading->base);
-        rounds += (octo_max_u64(last, sent + usual) - sent - usual) / window;
-    }
-    return rounds * round;
-}
-
-/* Waits do not count during that time. It begins with the latest commit or with the sound majority.
- * Entries that the leader appends after that do not prolong it, so a stall is still detected. */
-static void backlog_survey(struct octo_world *world)
-{
-    struct replicas_backlog *const backlog = &replicas_of(world)->backlog;
-    const octo_node_id leader = replicas_leader(world);
-    struct octo_node_view leading;
-
-    if (leader == 0 || !replica_look(world, leader, &leading))
-        return;
-    if (leading.commit > backlog->commit || leading.commit == leading.last) {
-        backlog->commit = leading.commit;
-        backlog->committed_at = world->now;
-    }
-    const octo_time_ns sound = octo_min_u64(health_since(world, 0, 0), world->now);
-    const octo_time_ns since = octo_max_u64(backlog->committed_at, sound);
-    if (since == world->now || leading.term != backlog->term) {
-        backlog->term = leading.term;
-        backlog->last = leading.last;
-        backlog->needed_ns = 0;
-    }
-    backlog->needed_ns = octo_max_u64(backlog->needed_ns, backlog_ns(world, leader, &leading));
-    backlog->longest_ns = octo_max_u64(backlog->longest_ns, backlog->needed_ns);
-    if (backlog->needed_ns == 0)
-        return;
-    for (octo_node_id id = 0; id <= world->options.node_count; id++)
-        health_detach(world, id, octo_min_u64(since + backlog->needed_ns, world->harms->next_look));
-}
-
 /* ---- The survey ------------------------------------------------------------------------------ */
-
-/* A firewall may forget a connection. A host that loses its power forgets all, which matters to
- * the end that has dialed: in a handshake, it only waits, and so provokes no reset. */
-static bool ended_without_notice(const struct socket *socket)
-{
-    return socket->stream->lost || (socket == &socket->stream->ends[0] && socket->other->vanished);
-}
-
-/* A connection that a fault has ended without notice stays faulty until the leader gives it up.
- * That takes longest for a connection of snapshots, which matters to a follower that needs one.
- * A follower that has just installed one depends on the other connection in the same way. */
-static void lost_connections_survey(struct octo_world *world)
-{
-    const octo_node_id leader = replicas_leader(world);
-    struct octo_node_view leading, view;
-    const bool possible =
-        world->faults[OCTO_FAULT_CONNECTION_RESET] != 0 || harmed(world, EVERY_NODE, HARM_POWER, 0);
-
-    if (!possible || leader == 0 || !replica_look(world, leader, &leading))
-        return;
-    const struct machine *const machine = machine_of(world, leader);
-    for (uint32_t i = OCTO_PORT_PEER; i < machine->connection_capacity; i += OCTO_PORT_COUNT) {
-        const struct connection *const connection = machine->connections[i];
-        if (connection == NULL || connection->socket == NULL ||
-            !ended_without_notice(connection->socket))
-            continue;
-        const octo_node_id other = connection->socket->other->machine;
-        if (other != 0 && replica_look(world, other, &view) &&
-            (view.commit < leading.base || (replicas_of(world)->transfers >> other & 1) != 0))
-            harms_link(world, leader, other, world->now);
-    }
-}
 
 static void servers_survey(struct octo_world *world, struct octo_quorums *quorums)
 {
-    lost_connections_survey(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (cluster_stopping(world, id))
             harms_add(world, id, HARM_HINDERED, world->now);
@@ -312,5 +192,4 @@ void replicas_survey(struct octo_world *world, struct octo_quorums *quorums)
     }
     if (replicas_of(world)->server != NULL)
         servers_survey(world, quorums);
-    backlog_survey(world);
 }

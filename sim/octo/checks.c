@@ -183,7 +183,6 @@ static bool check_end(struct octo_world *world, bool rests)
 static void healing_began(struct octo_world *world)
 {
     replicas_of(world)->catch_up_to = 0;
-    replicas_of(world)->backlog.longest_ns = 0;
     if (replicas_of(world)->operator_state != NULL)
         operator_healing_began(world);
 }
@@ -205,7 +204,7 @@ static uint64_t progress(struct octo_world *world)
 }
 
 /* Boots spend time on unreadable sectors, of which a long run leaves hundreds. Each read that the
- * disk has failed counts, up to what the injected sectors explain. A backlog counts too. */
+ * disk has failed counts, up to what the injected sectors explain. */
 static octo_time_ns grace_ns(const struct octo_world *world)
 {
     const struct octo_replicas *const replicas = replicas_of(world);
@@ -216,7 +215,7 @@ static octo_time_ns grace_ns(const struct octo_world *world)
     const uint64_t tries =
         octo_min_u64(world->catching_up.disk_errors, sectors * SECTOR_TRIES * SECTOR_PASSES);
 
-    return tries * try_ns + replicas->backlog.longest_ns;
+    return tries * try_ns;
 }
 
 /* ---- Coverage -------------------------------------------------------------------------------- */
@@ -229,7 +228,7 @@ void replicas_rely(struct octo_world *world)
 
     check_relied_on(world, CHECK_HALT);
     check_relied_on(world, CHECK_REPAIR);
-    if (world->swarm.founders > 1)
+    if (world->swarm.founders > 1 && !world->options.unbounded)
         check_relied_on(world, CHECK_REFUSAL);
     if (usual && world->swarm.founders > 2 &&
         world->options.operations > 2 * replicas_of(world)->config.snapshot_entries)

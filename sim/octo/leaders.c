@@ -90,18 +90,14 @@ static bool log_small(const struct octo_world *world)
                config->log_bytes_max;
 }
 
-static bool fault_unsettled(const struct octo_world *world)
-{
-    return harmed(world, EVERY_NODE, HARM_ANY | HARM_HINDERED,
-                  replicas_settled_from(world, world->now));
-}
-
 /* A fault at any node can stop commits, or make a leader keep its log for a follower. So can a new
  * member. */
 static bool log_may_be_full(const struct octo_world *world, octo_node_id id)
 {
-    return (log_small(world) || fault_unsettled(world) ||
-            replicas_of(world)->change_asked_at >= replicas_settled_from(world, world->now)) &&
+    const octo_time_ns since = replicas_settled_from(world, world->now);
+
+    return (log_small(world) || replicas_fault_active(world, since) ||
+            replicas_of(world)->change_asked_at >= since) &&
            log_half_full(world, id);
 }
 
@@ -112,22 +108,17 @@ static void yield_judge(struct octo_world *world, octo_node_id id)
     const octo_time_ns span =
         deadline_of(world, 0, 0, YIELD_ELECTIONS * replicas_of(world)->config.election_timeout_ns)
             .latest;
-    const bool by_settings = !steady_lead_promised(world) || disks_too_slow(world);
 
-    if (by_settings || log_may_be_full(world, id)) {
-        if (!by_settings && fault_unsettled(world))
-            case_exempted(world, CHECK_STEADY_LEADER);
-        else
-            case_not_judged(world, CHECK_STEADY_LEADER);
+    if (!steady_lead_promised(world) || disks_too_slow(world) || log_may_be_full(world, id)) {
+        case_not_judged(world, CHECK_STEADY_LEADER);
         election_allow(world);
     } else if (!exempt(world, CHECK_STEADY_LEADER, 1u << id, harms,
                        world->now - octo_min_u64(span, world->now))) {
-        world_break(world, OCTO_PROPERTY_STEADY_LEAD,
-                    ABOUT_ELECTION SAY_NODE
-                    " steps down because of its disk, which has had no fault for %u election "
-                    "timeouts",
-                    id, YIELD_ELECTIONS);
-        world->over = true;
+        check_broken(world, CHECK_STEADY_LEADER, OCTO_PROPERTY_STEADY_LEAD,
+                     ABOUT_ELECTION SAY_NODE
+                     " steps down because of its disk, which has had no fault for %u election "
+                     "timeouts",
+                     id, YIELD_ELECTIONS);
     }
 }
 
@@ -170,11 +161,10 @@ static void hand_over_judge(struct octo_world *world, octo_node_id id, octo_node
         election_allow(world);
         return;
     }
-    world_break(world, OCTO_PROPERTY_STEADY_LEAD,
-                ABOUT_ELECTION SAY_NODE " hands over to " SAY_NODE
-                                        ", although nobody asked for that",
-                id, to);
-    world->over = true;
+    check_broken(world, CHECK_STEADY_LEADER, OCTO_PROPERTY_STEADY_LEAD,
+                 ABOUT_ELECTION SAY_NODE " hands over to " SAY_NODE
+                                         ", although nobody asked for that",
+                 id, to);
 }
 
 /* sim/octo/server/operator/results.c checks that a server passes on only what it was asked. */
@@ -239,9 +229,9 @@ bool leaders_steady(struct octo_world *world)
     if (exempt(world, CHECK_STEADY_LEADER, EVERY_NODE, harms, 0) ||
         world->elections <= 1 + world->restarts + replicas_of(world)->elections_asked)
         return true;
-    world_break(world, OCTO_PROPERTY_BOUNDED,
-                ABOUT_ELECTION
-                "nothing failed, and %u leaders were elected, with %u restarts of nodes",
-                world->elections, world->restarts);
-    return false;
+    check_broken(world, CHECK_STEADY_LEADER, OCTO_PROPERTY_BOUNDED,
+                 ABOUT_ELECTION
+                 "nothing failed, and %u leaders were elected, with %u restarts of nodes",
+                 world->elections, world->restarts);
+    return !world->over;
 }

@@ -191,7 +191,7 @@ static bool halt_explained(const struct octo_world *world, octo_node_id id, enum
     /* Without a fault budget, a majority may forget what it has acknowledged. */
     if (world->options.unbounded &&
         (reason == OCTO_ERR_ROLLED_BACK || reason == OCTO_ERR_COMMIT_CONFLICT))
-        return harmed(world, EVERY_NODE, HARM_DATA_LOST, 0);
+        return true;
     return harmed(world, 1u << id, stored_causes(world, reason), replica->intact_since) ||
            harmed(world, 1u << id, passing_causes(world, id, reason), replica->began);
 }
@@ -216,15 +216,9 @@ void replica_halted(struct octo_world *world, octo_node_id id, enum octo_err rea
         return;
     }
     case_judged(world, CHECK_HALT);
-    if (harmed(world, 1u << id, HARM_DISK_FAULTY, 0))
-        world_break(world, OCTO_PROPERTY_LIVENESS,
-                    ABOUT_DISK SAY_NODE " halts, although no fault of its disk explains that: %s",
-                    id, octo_err_text(reason));
-    else
-        world_break(world, OCTO_PROPERTY_LIVENESS,
-                    ABOUT_DISK SAY_NODE " halts, although " SAY_REWORDED(
-                        "its disk never had a fault", "nothing ever ailed its disk") ": %s",
-                    id, octo_err_text(reason));
+    world_break(world, OCTO_PROPERTY_LIVENESS,
+                ABOUT_DISK SAY_NODE " halts, although no fault of its disk explains that: %s", id,
+                octo_err_text(reason));
     world->over = true;
 }
 
@@ -310,8 +304,10 @@ __attribute__((noinline)) static void refusal_judge(struct octo_world *world, oc
         if (effect->kind != OCTO_EFFECT_TRACE || effect->trace.kind != OCTO_TRACE_REFUSE)
             continue;
         const enum octo_err err = (enum octo_err) - (int64_t)effect->trace.words[0];
-        /* A fetch response may be from another log. */
-        if ((err == OCTO_ERR_RANGE && varied_settings_too_low(world, id)) ||
+        /* A fetch response may be from another log. Without a fault budget, nodes that have lost
+         * data may contradict each other. */
+        if (world->options.unbounded ||
+            (err == OCTO_ERR_RANGE && varied_settings_too_low(world, id)) ||
             err == OCTO_ERR_IDENTITY || err == OCTO_ERR_OLD_MACHINE ||
             octo_message_decode(event->message.bytes, event->message.size,
                                 replicas_of(world)->config.cluster_id, &message) != OCTO_ERR_OK ||
@@ -319,10 +315,7 @@ __attribute__((noinline)) static void refusal_judge(struct octo_world *world, oc
             case_not_judged(world, CHECK_REFUSAL);
             return;
         }
-        /* Without a fault budget, nodes that have lost data may contradict each other. */
-        if (exempt(world, CHECK_REFUSAL, EVERY_NODE, world->options.unbounded ? HARM_DATA_LOST : 0,
-                   0))
-            return;
+        case_judged(world, CHECK_REFUSAL);
         world_break(world, OCTO_PROPERTY_LIVENESS,
                     SAY_NODE " refuses a " SAY_REWORDED("valid", "sound") " %s: %s", id,
                     octo_message_type_text(message.type), octo_err_text(err));

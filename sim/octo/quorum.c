@@ -83,11 +83,10 @@ static void timer_judge(struct octo_world *world, octo_node_id id, octo_time_ns 
         quorum->overdue_at = now;
         return;
     }
-    world_break(world, OCTO_PROPERTY_LIVENESS,
-                ABOUT_ELECTION SAY_NODE
-                " still leads, although no majority has answered it for %" PRIu64 " ms",
-                id, (uint64_t)((now - quorum->majority_at) / OCTO_MS));
-    world->over = true;
+    check_broken(world, CHECK_QUORUM, OCTO_PROPERTY_LIVENESS,
+                 ABOUT_ELECTION SAY_NODE
+                 " still leads, although no majority has answered it for %" PRIu64 " ms",
+                 id, (uint64_t)((now - quorum->majority_at) / OCTO_MS));
 }
 
 void quorum_follow(struct octo_world *world, octo_node_id id, const struct octo_event *event,

@@ -2,6 +2,7 @@
 #include "sim/octo/replicas.h"
 
 #include "oracle/backup/backup.h"
+#include "sim/faults/doubts.h"
 #include "sim/machine/guard.h"
 #include "sim/machine/models.h"
 #include "sim/machine/states.h"
@@ -135,6 +136,7 @@ bool replicas_create(struct octo_world *world)
     world->swarm.election_ns = config->election_timeout_ns;
     replicas->images = replicas_images(world);
     replicas_rely(world);
+    doubts_allow(world, world->options.tuning.unjudged | replicas_unjudged(world));
     promises_create(world);
     return guard_create(world) && effects_make(world) &&
            host_reads_reserve(world, config->read_bytes) && oracles_make(world) &&

@@ -272,14 +272,6 @@ struct octo_replicas {
     enum octo_mark unexplained;
     uint64_t double_rot[4]; /* The latest double rot had this time, node, segment and sector. */
     octo_index catch_up_to; /* This was committed when the clients had finished, or it is 0. */
-    /* This follows the entries that leaders still have to replicate (availability.c). */
-    struct replicas_backlog {
-        octo_term term;
-        octo_index commit, last;   /* The backlog ends at `last`. */
-        octo_time_ns committed_at; /* A leader last committed, or had nothing to commit. */
-        octo_time_ns needed_ns;    /* The backlog may take this long. */
-        octo_time_ns longest_ns;   /* No backlog since the faults ended has needed more time. */
-    } backlog;
     bool rules_skipped;
     /* This is the first rule that a step has broken, unless `text` is NULL (rules.c). */
     struct broken_rule {

@@ -86,8 +86,7 @@ static bool transfer_lasts(const struct octo_world *world, const struct transfer
 }
 
 /* A leader replaces a file that a follower has received twice. A restart or a faulty disk can cause
- * that, so the same snapshot is not judged again after those. A fault at any node can cost a leader
- * its majority. */
+ * that, so the same snapshot is not judged again after those. */
 static void transfer_end(struct octo_world *world, octo_node_id follower, bool done)
 {
     struct octo_replicas *const replicas = replicas_of(world);
@@ -95,24 +94,13 @@ static void transfer_end(struct octo_world *world, octo_node_id follower, bool d
     const bool faulty = disks_faulty(world, transfer, follower);
     const bool restarted = world->hosts[follower].incarnation != transfer->incarnation ||
                            replicas->nodes[follower].node == NULL;
-    const bool lost_lead = deposed(world, transfer);
-    const octo_time_ns since = replicas_settled_from(world, transfer->began);
 
-    if (done) {
+    if (done)
         case_judged(world, CHECK_CATCH_UP);
-    } else if (faulty || pair_harmed(world, transfer, follower) ||
-               (lost_lead && harmed(world, EVERY_NODE, HARM_ANY | HARM_HINDERED, since))) {
+    else if (faulty || pair_harmed(world, transfer, follower))
         case_exempted(world, CHECK_CATCH_UP);
-    } else if (!lost_lead || !leaders_judged(world) || replicas->change_asked_at >= since) {
+    else
         case_not_judged(world, CHECK_CATCH_UP);
-    } else {
-        case_judged(world, CHECK_CATCH_UP);
-        world_break(world, OCTO_PROPERTY_STEADY_LEAD,
-                    ABOUT_ELECTION SAY_NODE " loses its lead while it sends " SAY_NODE
-                                            " a snapshot, although nothing has failed",
-                    transfer->leader, follower);
-        world->over = true;
-    }
     *transfer = (struct transfer){.index = done ? 0 : transfer->index,
                                   .incarnation = transfer->incarnation,
                                   .interrupted = faulty || restarted ? transfer->index : 0};

@@ -28,14 +28,22 @@ bool sim_signatures_equal(const char *a, const char *b)
     return strcmp(plain_a, plain_b) == 0;
 }
 
+/* The signatures of other properties may end with any text of a user. */
+#define DOUBTED "@(steady-lead|liveness|availability|administration|bounded|transport):*"
+
+bool sim_signature_is_suspicion(const char *signature)
+{
+    return fnmatch(DOUBTED " {" SIGNATURE_SUSPECTED "}", signature, FNM_EXTMATCH) == 0;
+}
+
 /* The output of a check and the name of a test may end with braces of their own. */
 void sim_signature_bare(const char *signature, char bare[OCTO_SIGNATURE_BYTES])
 {
     const char *const brace = strrchr(signature, '{');
-    const bool described = brace != NULL &&
-                           fnmatch("@(crash:|liveness:|availability:|always:* at <)*}", signature,
-                                   FNM_EXTMATCH) == 0 &&
-                           brace[-1] == ' ';
+    const bool described =
+        brace != NULL &&
+        fnmatch("@(crash:|" DOUBTED "|always:* at <)*}", signature, FNM_EXTMATCH) == 0 &&
+        brace[-1] == ' ';
 
     (void)snprintf(bare, OCTO_SIGNATURE_BYTES, "%.*s",
                    (int)(described ? (size_t)(brace - 1 - signature) : strlen(signature)),

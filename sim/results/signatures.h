@@ -4,6 +4,12 @@
 
 #include "sim/sim.h"
 
+/* These descriptions mark the verdict of a doubt (sim/faults/doubts.h). sim_signature_is_suspicion
+ * says whether a signature, or its symptom, has the second. */
+#define SIGNATURE_LATE      "late"
+#define SIGNATURE_SUSPECTED "broken prediction"
+bool sim_signature_is_suspicion(const char *signature);
+
 /* sim_signature_bare removes the description in braces (verdict_describe), if there is one. */
 void sim_signature_bare(const char *signature, char bare[OCTO_SIGNATURE_BYTES]);
 

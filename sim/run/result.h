@@ -61,6 +61,8 @@ struct run_result {
     bool missed_stop; /* The run ended without a failure before the request's `until`. */
     int signal;       /* that killed a `supervised` run in a user's callback, or 0 */
     bool known;       /* The request's `known` lists the failure. */
+    /* Its seed has broken only a prediction, which fails no command unless that recurs. */
+    bool is_suspected;
     struct run_replay replay;
 
     /* Commands that make the run again set these. */

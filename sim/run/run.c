@@ -5,6 +5,7 @@
 #include "sim/faults/exempt.h"
 #include "sim/plan/folder.h"
 #include "sim/results/cost.h"
+#include "sim/results/signatures.h"
 #include "sim/run/failed_tests.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/run/known/known.h"
@@ -32,7 +33,11 @@ bool run_open(struct run *run, const struct run_request *request)
     const struct sim_block *const block = request->block != NULL ? request->block : &run->own_block;
     const struct world_hooks hooks = {
         request->survey != NULL && request->survey->sees_start ? request->survey : NULL,
-        request->cost, request->diagnostics, failed_tests_sought(request), request->omission};
+        request->cost,
+        request->diagnostics,
+        failed_tests_sought(request),
+        request->omission,
+        request->doubts};
 
     *run = (struct run){
         .request = *request, .began_ns = sim_clock_ns(), .began_cpu_ns = cost_total_ns()};
@@ -147,8 +152,12 @@ void run_end(struct run *run, struct run_result *result)
     }
     if (request->known != NULL && result->sim.verdict.property != OCTO_PROPERTY_NONE)
         known_look_up(request, result);
-    if (request->plan == NULL)
+    if (request->plan == NULL) {
+        result->is_suspected =
+            request->doubts == DOUBTS_USUAL && !result->known &&
+            sim_signature_is_suspicion(verdict_finding(&result->sim.verdict).signature);
         return;
+    }
     result->replay.unmatched = octo_world_unmatched(world, &result->replay.first_unmatched);
     result->replay.missed_wait = world->plan->course.missed != 0;
     result->replay.exceeded = world->plan->course.exceeded;

@@ -39,6 +39,7 @@ struct run_request {
     /* The result says whether the run did what its plan says. With `strict`, that is a part of its
      * status. A `varied` run is meant to differ from the one that its bundle holds. */
     bool compares, strict, varied;
+    enum doubts_rule doubts;
 
     /* No hook affects the run. */
     struct octo_plan *recording; /* See octo_plan_record. It gets no scenario's name. */

@@ -141,25 +141,25 @@ static octo_time_ns grace_ns(const struct octo_world *world)
 }
 
 /* Returns whether the cluster has come to rest, now that faults have stopped. If that takes too
- * long, it ends the run. */
+ * long, it may end the run. */
 static bool comes_to_rest(struct octo_world *world, octo_time_ns faults_off_since)
 {
     const octo_time_ns progress = octo_max_u64(clients_progress(world), caught_up_at(world));
     const octo_time_ns late = octo_max_u64(host_late(world), world->catching_up.disks_until);
     const octo_time_ns since = octo_max_u64(octo_max_u64(faults_off_since, late), progress);
-    const octo_time_ns due = since + world->swarm.heal_ns;
     char why[OCTO_WHY_BYTES / 2];
 
     if (at_rest(world, why, sizeof why))
         return true;
-    if (world->now > due && world->now > due + grace_ns(world)) {
-        world->over = !liveness_judged(world); /* The report may still call the nodes. */
-        if (world->over)
-            judge_restless(world);
-        else
-            stall_report(world, why, since);
-        world->over = true;
+    const octo_time_ns bound = world->swarm.heal_ns + grace_ns(world);
+    if (world->now <= since + bound)
+        return false;
+    if (liveness_judged(world)) {
+        stall_report(world, why, since, bound);
+        return false;
     }
+    world->over = true;
+    judge_restless(world);
     return false;
 }
 

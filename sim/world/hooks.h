@@ -1,4 +1,5 @@
-/* What a command wants to learn from a run. Only `omission` affects the run. Private to sim/. */
+/* What a command wants to learn from a run. Only `omission` and `doubts` affect the run. Private to
+ * sim/. */
 #ifndef OCTO_SIM_WORLD_HOOKS_H
 #define OCTO_SIM_WORLD_HOOKS_H
 
@@ -15,6 +16,13 @@ struct programs_diagnostics {
     char *error; /* OCTO_SCENARIO_ERROR_BYTES for what could not be written first, or NULL */
 };
 
+/* See sim/faults/doubts.h. */
+enum doubts_rule : uint8_t {
+    DOUBTS_USUAL,
+    DOUBTS_END_RUN, /* The first doubt is the verdict. */
+    DOUBTS_AS_SEED, /* The plan is a recording, whose run has to equal that of its seed. */
+};
+
 /* The command owns what these point to. Each may be NULL. */
 struct world_hooks {
     const struct run_survey *survey;
@@ -22,6 +30,7 @@ struct world_hooks {
     struct programs_diagnostics diagnostics;
     uint64_t sought_test;            /* as `sought` of struct test_results */
     const struct omission *omission; /* Nothing reads it during a shared start. */
+    enum doubts_rule doubts;
 };
 
 #endif

@@ -1,5 +1,6 @@
 #include "sim/world/inspector.h"
 
+#include "sim/faults/doubts.h"
 #include "sim/world/world.h"
 
 const struct inspector *programs_inspector;
@@ -16,7 +17,8 @@ bool until_run(struct octo_world *world, struct until *until)
         }
         world->now = world->over ? world->now : until->value;
     }
-    const struct octo_verdict *const verdict = world->engine->checks->verdict(world);
-    return !world->over || until->kind == UNTIL_END || verdict->undecided ||
-           verdict->property != OCTO_PROPERTY_NONE;
+    struct octo_verdict verdict = *world->engine->checks->verdict(world);
+    doubts_verdict(world, &verdict);
+    return !world->over || until->kind == UNTIL_END || verdict.undecided ||
+           verdict.property != OCTO_PROPERTY_NONE;
 }

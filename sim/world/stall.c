@@ -1,9 +1,11 @@
 /* The verdicts of runs that do not come to rest, or do not end. */
+#include "sim/faults/doubts.h"
 #include "sim/world/network.h"
 
 #include <stdio.h>
 
-void stall_report(struct octo_world *world, const char *symptom, octo_time_ns since)
+void stall_report(struct octo_world *world, const char *symptom, octo_time_ns since,
+                  octo_time_ns bound)
 {
     const struct octo_engine_checks *const checks = world->engine->checks;
     const char *const slow = finish_too_slow(world);
@@ -24,11 +26,12 @@ void stall_report(struct octo_world *world, const char *symptom, octo_time_ns si
                    (uint64_t)((world->now - faults_off_since) / OCTO_MS),
                    (uint64_t)((world->now - since) / OCTO_MS));
     if (cause.suffices)
-        world_break(world, OCTO_PROPERTY_LIVENESS, ABOUT_STALL "%s" SAY_NOTE("; %s%s"), cause.text,
-                    seen, nodes);
+        check_overdue(world, CHECK_RECOVERY, OCTO_PROPERTY_LIVENESS, world->now - since, bound,
+                      ABOUT_STALL "%s" SAY_NOTE("; %s%s"), cause.text, seen, nodes);
     else
-        world_break(world, OCTO_PROPERTY_LIVENESS, ABOUT_STALL "%s%s%s%s", seen,
-                    cause.text[0] != '\0' ? ": " : "", cause.text, nodes);
+        check_overdue(world, CHECK_RECOVERY, OCTO_PROPERTY_LIVENESS, world->now - since, bound,
+                      ABOUT_STALL "%s%s%s%s", seen, cause.text[0] != '\0' ? ": " : "", cause.text,
+                      nodes);
 }
 
 void stall_count(struct octo_world *world, const struct octo_item *item)

@@ -253,9 +253,11 @@ void finish_endless(struct octo_world *world);
 /* finish_too_slow returns advice if messages or disks leave no time for an election, or NULL. */
 const char *finish_too_slow(const struct octo_world *world);
 
-/* stall_report records that the cluster has shown `symptom`, and no progress, since a time.
- * stall_count adds an item to world->tally, from which stall_endless writes a report. */
-void stall_report(struct octo_world *world, const char *symptom, octo_time_ns since);
+/* stall_report reports that the cluster has shown `symptom`, and no progress, since a time that is
+ * more than `bound` ago. It may end the run. stall_count adds an item to world->tally, from which
+ * stall_endless writes a report. */
+void stall_report(struct octo_world *world, const char *symptom, octo_time_ns since,
+                  octo_time_ns bound);
 __attribute__((cold)) void stall_count(struct octo_world *world, const struct octo_item *item);
 void stall_endless(const struct octo_world *world, char *why, size_t size);
 

@@ -98,6 +98,30 @@ class Remembering(Checkout):
             self.assertEqual(flaky.name in self.recorded(), not renews)
             self.assertEqual(self.ran(flaky), [flaky.name])
 
+    def test_a_pass_after_a_failure_is_not_recorded_until_an_input_changes(self):
+        flaky = self.check("flaky", "test -e build-once || ! touch build-once")
+        for status in 1, 0, 0:
+            self.assertEqual((self.ran(flaky), self.status, self.recorded()), (["flaky"], status, []))
+        self.write({"source": "2"})
+        self.assertEqual((self.ran(flaky), self.recorded()), (["flaky"], ["flaky"]))
+
+    def test_a_pass_after_a_skip_is_recorded(self):
+        partial = self.check("partial", "test -e build-once || echo skipped case A.test_b: no server; touch build-once")
+        self.ran(partial)
+        self.assertEqual((self.ran(partial), self.recorded()), (["partial"], ["partial"]))
+
+    def test_each_change_gives_the_next_check_its_turn_and_a_failure_keeps_it(self):
+        checks = [self.check(name, "! grep -q bad source") for name in "abc"]
+        turns = []
+        for source in "1", "1", "2", "bad", "3", "3", "4":
+            self.write({"source": source})
+            self.ran()
+            turn = self.journal.turn_among(checks)
+            turns.append("".join(self.ran(turn)))
+            self.journal.end_turn(turn, checks)
+            (self.home / "build-journal").unlink()
+        self.assertEqual((turns, self.recorded()), (["a", "", "b", "c", "c", "", "a"], ["a"]))
+
     def test_contents_modes_commands_variables_and_versions_count_and_times_do_not(self):
         check, source = self.check("seeds"), self.home / "source"
         self.ran(check)

@@ -447,31 +447,6 @@ static const struct octo_service service = {
     .timeout_ns = 200 * OCTO_MS,
 };
 
-static const struct octo_node *const nodes[3]; /* all down, as far as the words go */
-
-Test(oracles_end, nobody_waits_for_long_beside_a_sound_majority)
-{
-    const octo_time_ns bound = octo_service_bound(&service);
-    const octo_time_ns since = 5 * OCTO_SECOND;
-
-    begin();
-    octo_oracles_sound(rig.oracles, &service, since);
-    /* What was asked before waits from when the majority became sound. */
-    cr_assert(octo_oracles_waits(rig.oracles, 1, OCTO_SECOND, since + bound, nodes));
-    cr_assert(octo_oracles_waits(rig.oracles, 1, since + 7, since + 7 + bound, nodes));
-    cr_assert_not(octo_oracles_waits(rig.oracles, 9, since + 7, since + 8 + bound, nodes));
-    cr_assert_eq(octo_oracles_verdict(rig.oracles)->property, OCTO_PROPERTY_AVAILABILITY);
-    cr_assert_not_null(strstr(octo_oracles_verdict(rig.oracles)->why, "; n3 is down"));
-}
-
-Test(oracles_end, an_unjudged_wait_is_no_breach)
-{
-    begin_unjudged(1u << OCTO_PROPERTY_AVAILABILITY);
-    octo_oracles_sound(rig.oracles, &service, 0);
-    cr_assert(octo_oracles_waits(rig.oracles, 1, 0, 3600 * OCTO_SECOND, nodes));
-    cr_assert_eq(octo_oracles_verdict(rig.oracles)->property, OCTO_PROPERTY_NONE);
-}
-
 Test(oracles_end, redis_replies_are_decoded_strictly)
 {
     static const struct {

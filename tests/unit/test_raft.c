@@ -188,6 +188,8 @@ Test(raft, who_stands_in_vain_waits_longer_each_time)
             cr_assert_leq(wait, 2 * timeout, "votes split now and then");
         if (campaigns >= 9)
             cr_assert_geq(wait, 64 * timeout);
+        else if (campaigns > 3)
+            cr_assert_leq(wait, (2 * timeout) << (campaigns - 3), "it only doubles");
         cr_assert_leq(wait, 128 * timeout);
     }
     bench_lead(bench);

@@ -24,7 +24,7 @@ class Trial:
         return f"{self.name} seed {self.seed}".lstrip() if self.seed else self.name
 
     def run(self, runner: Runner, program: Path, limits: Limits, **variables: str) -> Run:
-        seed = ("--seeds", f"{self.seed}..{self.seed}", "--json") if self.seed else ()
+        seed = ("--seeds", f"{self.seed}..{self.seed}", "--json", "--strict") if self.seed else ()
         return runner.run([program, *seed, *self.words], limits, self.seed != 0, {**dict(self.variables), **variables})
 
 

@@ -163,13 +163,13 @@ class Build:
                 continue
             report.result(f"{name} ({test['duration']:.0f} s)", test["result"] == "OK",
                           f"{output}{test['result']}, exit status {test['returncode']}")
-            complete = test["result"] == "OK"
+            skipped = False
             for case, reason in SKIPPED_CASE.findall(output):
                 expected = (self is SANITIZE and reason.startswith(SANITIZER_SKIP) and
                             test["name"].split(" / ")[-1] in also_in_release)
                 report.skip(f"{name}: {case}", reason, expected)
-                complete &= expected
-            report.journal.record(checks[name], complete)
+                skipped |= not expected
+            report.record(checks[name], test["result"] == "OK", skipped)
 
 
 class BuildFailed(Exception):

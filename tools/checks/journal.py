@@ -2,6 +2,7 @@
 import pathlib
 import re
 import threading
+from collections.abc import Sequence
 
 from inputs import Check, Digest, Inputs
 
@@ -15,7 +16,7 @@ def read(path: pathlib.Path | None) -> str:
 
 class Journal:
     """Two files. The journal is local, and has every result. The record is in the repository, and has the last pass of
-    each check of the full suite. A failure in the journal outweighs a pass in the record."""
+    each check of the full suite. A failure in the journal outweighs every pass with the same inputs, earlier or later."""
 
     def __init__(self, inputs: Inputs, path: pathlib.Path, record: pathlib.Path | None = None) -> None:
         self.inputs, self.path, self.record_path = inputs, path, record
@@ -26,7 +27,9 @@ class Journal:
         self.seen: set[str] = set()
         self.lock = threading.Lock()
         # The patterns do not match a line that was not written whole, or the marks of a conflict in a merge.
-        lines = re.findall(r"(?m)^(passed|failed) (\w{16})( .*\n)", read(path))[-JOURNAL_LINES_MAX:]
+        lines = re.findall(r"(?m)^(passed|failed|partly) (\w{16})( .*\n)", read(path))
+        self.failed = {digest for result, digest, _ in lines if result == "failed"}
+        lines = [line for line in lines[:-JOURNAL_LINES_MAX] if line[0] == "failed"] + lines[-JOURNAL_LINES_MAX:]
         path.write_text("".join(f"{result} {digest}{rest}" for result, digest, rest in lines))
         recorded = re.findall(r"(?m)^(\w{16}) (.*)\n", read(record))
         self.recorded = {name: digest for digest, name in recorded}
@@ -38,23 +41,49 @@ class Journal:
                 self.digests[repr(check)] = self.inputs.digest(check)
             return self.digests[repr(check)]
 
+    def is_good(self, check: Check) -> bool:
+        """Says whether the check has passed with these inputs, and has never failed with them."""
+        digest = self.digest(check).value
+        return self.results.get(digest, False) and digest not in self.failed
+
+    def is_flaky(self, check: Check) -> bool:
+        digest = self.digest(check).value
+        return self.results.get(digest, False) and digest in self.failed
+
     def has_passed(self, check: Check) -> bool:
         """Call this before a check runs: it fixes the digest."""
         digest = self.digest(check)
         self.seen.add(check.name)
-        passed = self.remembers and not (self.is_gate and check.always) and self.results.get(digest.value, False)
+        passed = self.remembers and not (self.is_gate and check.always) and self.is_good(check)
         if passed:
             self.renew(check, digest, True)
         return passed
 
-    def record(self, check: Check, complete: bool) -> None:
-        """`complete` means that the check has passed, and has skipped nothing."""
+    def record(self, check: Check, passed: bool, skipped: bool = False) -> None:
+        """`skipped` means that the check has left out some of its cases."""
         digest = self.digest(check)
         if not self.inputs.tree.is_unchanged(digest.files):
             return  # Nobody knows which contents it saw.
+        result = "failed" if not passed else "partly" if skipped else "passed"
         with self.lock, self.path.open("a") as file:
-            file.write(f"{'passed' if complete else 'failed'} {digest.value} {' '.join(check.name.split())}\n")
-        self.renew(check, digest, complete)
+            file.write(f"{result} {digest.value} {' '.join(check.name.split())}\n")
+            self.results[digest.value] = result == "passed"
+            if not passed:
+                self.failed.add(digest.value)
+        self.renew(check, digest, self.is_good(check))
+
+    def turn_among(self, checks: Sequence[Check]) -> Check:
+        """Of checks that take turns, the record has the one that passed last. A change makes the next one due."""
+        last = next((place for place, check in enumerate(checks) if check.name in self.recorded), -1)
+        return checks[last] if last >= 0 and self.is_good(checks[last]) else checks[(last + 1) % len(checks)]
+
+    def end_turn(self, turn: Check, checks: Sequence[Check]) -> None:
+        """Forgets the others, unless this check has yet to pass."""
+        with self.lock:
+            if self.renews and self.recorded.get(turn.name) == self.digests[repr(turn)].value:
+                others = {check.name for check in checks} - {turn.name}
+                self.recorded = {name: digest for name, digest in self.recorded.items() if name not in others}
+                self.write_record()
 
     def renew(self, check: Check, digest: Digest, passed: bool) -> None:
         with self.lock:

@@ -6,8 +6,8 @@ real cluster, stored trace hashes and 60 seeds.
 
 A pass is remembered by a digest of the check's inputs: its command, scripts and data, the sources
 and flags of the programs that it runs, and the versions of its tools. --changed, --gate and
---resume leave out the checks that have passed with the same digest. All results go to
-build-check-journal.txt. --changed, --gate and --full also renew .ci/passed.txt; commit that file.
+--resume leave out the checks that have passed with the same digest, and never failed with it. All
+results go to build-check-journal.txt. --changed, --gate and --full also renew .ci/passed.txt; commit that file.
 
 --soak gives its time to the long stages, the least recently begun first, with new seeds. It then
 stops what is running, except for an installation.

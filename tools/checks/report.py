@@ -163,6 +163,11 @@ class Report:
         for (clock, part), seconds in sorted(self.costs.items(), key=lambda cost: -cost[1])[:COSTS_SHOWN]:
             print(f"{seconds:7.0f} s {clock:<7}  {part}")
 
+    def record(self, check: Check, passed: bool, skipped: bool) -> None:
+        self.journal.record(check, passed, skipped)
+        if self.journal.is_flaky(check):
+            print(f"        {check.name} has also failed with these inputs, so its pass is not recorded", flush=True)
+
     def passed_before(self, check: Check) -> bool:
         known = self.journal.has_passed(check)
         with self.lock:
@@ -188,7 +193,7 @@ class Report:
         for case, reason in skipped:
             self.skip(f"{check.name}: {case}", reason)
         if not prepares:
-            self.journal.record(check, good and not skipped)
+            self.record(check, good, bool(skipped))
         self.result(f"{check.name} ({time.monotonic() - began:.0f} s)", good,
                     f"{done.stdout}exit status {done.returncode}\n{check.advice}")
         with self.lock:

@@ -49,7 +49,7 @@ class Scope:
     def search(self, count: int, flags: str) -> Check:
         """So many new seeds pass with these flags of octo-sim."""
         seeds = self.new_seeds(count)
-        return Check(f"seeds {seeds}, {flags}", [self.sim(), "--seeds", seeds, "-q", *flags.split()])
+        return Check(f"seeds {seeds}, {flags}", [self.sim(), "--seeds", seeds, "-q", "--fail-on-warning", *flags.split()])
 
 
 Stage = Callable[[Scope], None]

@@ -45,10 +45,11 @@ HARSH = ("--faults disk", *(f"--faults disk --io-errors {rate}" for rate in (5, 
 UPDATE_ADVICE = "If simulated runs have changed on purpose, run tools/check --update."
 # What decides whether a planted bug is caught, other than the runs themselves.
 CATCHERS = ("tests/bugs/", "tools/bugs/", "oracle/", "sim/octo/server/checks/", "sim/octo/strict/", "sim/octo/checks.c",
-            "sim/faults/exempt.*", "sim/faults/cases.*", "tests/drills/")
+            "sim/faults/exempt.*", "sim/faults/cases.*", "sim/faults/doubts.*", "tests/drills/")
 # The programs that pages of the manual run, and the pages that run no unmodified programs.
 MANUAL_NEEDS = re.compile(r"tools/octo[\w-]*|examples/[\w-]+")
 LINKED_PAGES = "docs/kernel/", "docs/linked/", "docs/internals/"
+SHARES = 3  # of the planted bugs, which changes of the kernel or the simulator hunt in turn
 HUNTS = 40  # parts of the long hunt, at each of which a run can be resumed
 TIMED_JOBS = CORES + 1  # tests of real processes mostly wait
 
@@ -172,25 +173,26 @@ def determinism(scope: Scope) -> None:
         seeds = 25 if scope.repeats and not scope.quick else 5
         scope.postpone(Check(f"determinism of {seeds} seeds, {nodes} nodes",
                              [simulator(scope), "--seeds", f"1..{seeds}", "--nodes", nodes, "--ops", "300", "-q",
-                              "--check-determinism"], linked=True) for nodes in "753")
+                              "--strict", "--check-determinism"], linked=True) for nodes in "753")
 
 
 def seeds(scope: Scope) -> None:
-    """default seeds, damaged disks, and the known failures"""
+    """default seeds, damaged disks, and the known failures; none may be late or break a prediction"""
     sim = simulator(scope)
     short, full, repeated = DEFAULT_SEEDS
     repeats = scope.remaining and scope.repeats and not scope.quick
     spans = ([f"{full + 1}..{repeated}"] * repeats + [f"{short + 1}..{full}"] * scope.remaining +
              [f"1..{short}"] * scope.short)
-    checks = [Check(f"seeds {span}, {nodes} nodes", [sim, "--seeds", span, "--nodes", nodes], show=scope.remaining,
+    checks = [Check(f"seeds {span}, {nodes} nodes", [sim, "--seeds", span, "--nodes", nodes, "--strict"], show=scope.remaining,
                     part="default seeds") for span in spans for nodes in "753"]
     if scope.remaining:
         sanitized = simulator(scope, SANITIZE)
-        checks += [Check("20 seeds, 5 nodes, with sanitizers", [sanitized, "--seeds", "1..20", "--nodes", "5", "-q"],
+        checks += [Check("20 seeds, 5 nodes, with sanitizers", [sanitized, "--seeds", "1..20", "--nodes", "5", "-q", "--strict"],
                          always=True),
                    Check("10 seeds, 3 nodes, damaged disks, with sanitizers",
-                         [sanitized, "--seeds", "1..10", "--nodes", "3", "-q", "--faults", "disk"])]
-        checks += [Check(f"seeds {span}, 5 nodes, {flags}", [sim, "--seeds", span, "--nodes", "5", "-q", *flags.split()],
+                         [sanitized, "--seeds", "1..10", "--nodes", "3", "-q", "--strict", "--faults", "disk"])]
+        checks += [Check(f"seeds {span}, 5 nodes, {flags}",
+                         [sim, "--seeds", span, "--nodes", "5", "-q", "--strict", *flags.split()],
                          part="seeds with harsh faults") for span in ["11..50"] * repeats + ["1..10"] for flags in HARSH]
         checks += [Check(f"known failure: seed {seed}, {flags}: {cause}",
                          [sim, "--seed", seed, "--nodes", nodes, "--ops", ops, *flags.split(",")], status=1,
@@ -209,11 +211,11 @@ def scenarios(scope: Scope) -> None:
             "sh", "-c", 'test "$("$0" --list-scenarios | cut -d " " -f 1 | LC_ALL=C sort)" = "$1"', sim, "\n".join(names)]))
     if scope.remaining:
         checks += [Check(f"scenario {name}, seed 1" + ", repeated and replayed" * scope.repeats,
-                         [sim, f"--scenario={name}", "--seed", "1", "-q", *["--check-determinism"] * scope.repeats],
+                         [sim, f"--scenario={name}", "--seed", "1", "-q", "--strict", *["--check-determinism"] * scope.repeats],
                          part="scenarios", linked=True) for name in names]
     if scope.remaining and scope.repeats:
         # Seed 1 is part of this run too, because some scenarios require sums over their first seeds.
-        checks += [Check(f"scenario {name}, 3 seeds", [sim, f"--scenario={name}", "--seeds", "1..3", "-q"],
+        checks += [Check(f"scenario {name}, 3 seeds", [sim, f"--scenario={name}", "--seeds", "1..3", "-q", "--strict"],
                          part="scenarios", linked=True) for name in names]
     scope.postpone(checks)
 
@@ -255,27 +257,32 @@ def planted(scope: Scope, name: str, tool: str, *words: str | pathlib.Path, part
                  needs=[folder / target for target in ("tools/octo-sim", "tools/octo-min", *sorted(units | others))])
 
 
-def share_of_bugs(scope: Scope, share: str) -> Check:
+def hunt_of(scope: Scope, share: int) -> Check:
     """The stage `seeds` runs the seeds of the control."""
-    check = planted(scope, f"share {share} of the planted bugs is caught", "tools/octo-bugs", "--starts", "1", "--known",
-                    RELEASE.folder / "known-seeds.txt", "--share", share, "--control", "0")
-    known_seeds()
+    check = planted(scope, f"share {share}/{SHARES} of the planted bugs is caught", "tools/octo-bugs", "--starts", "1",
+                    "--known", RELEASE.folder / "known-seeds.txt", "--share", f"{share}/{SHARES}", "--control", "0")
     return dataclasses.replace(check, inputs=[KNOWN_SEEDS])
 
 
 def bugs(scope: Scope) -> None:
-    """every planted bug applies, and a third of them are hunted and caught"""
-    if scope.remaining:
-        scope.run(share_of_bugs(scope, "1/3"))
-        if (RELEASE.folder / "known-seeds.txt").read_text() != (ROOT / KNOWN_SEEDS).read_text():
-            print(f"        tools/check --update would refresh {KNOWN_SEEDS}, which saves time", flush=True)
-
-
-def catches(scope: Scope) -> None:
-    """the other two thirds of the planted bugs are caught; their only inputs are the bugs, the oracles and the drills"""
-    for share in ("2/3", "3/3") * scope.remaining:
+    """planted bugs are caught: all when a bug, an oracle or a drill has changed, and otherwise the next third"""
+    if not scope.remaining:
+        return
+    journal = scope.report.journal
+    hunts = [hunt_of(scope, share) for share in range(1, SHARES + 1)]
+    turn = journal.turn_among(hunts)
+    known = known_seeds()
+    scope.run(turn)
+    journal.end_turn(turn, hunts)
+    for hunt in hunts:
         # octo-bugs builds what it needs.
-        scope.run(dataclasses.replace(share_of_bugs(scope, share), needs=(), inputs=CATCHERS, exact=True))
+        catch = dataclasses.replace(hunt, name=f"{hunt.name} by these oracles", needs=(), inputs=CATCHERS, exact=True)
+        if hunt is not turn:
+            scope.run(catch)
+        elif not journal.has_passed(catch) and journal.is_good(turn):
+            journal.record(catch, True)
+    if known.read_text() != (ROOT / KNOWN_SEEDS).read_text():
+        print(f"        tools/check --update would refresh {KNOWN_SEEDS}, which saves time", flush=True)
 
 
 def plans(scope: Scope) -> None:
@@ -552,7 +559,6 @@ def run_postponed(scope: Scope) -> None:
             end_idle_commands()
 
 
-FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, catches, docs,
-                     example, bench]
+FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example, bench]
 LONG: list[Stage] = [soak, *programs.STAGES, hunts, matrix, analyzer, sweeps, previous, libraft, quic, clients, sqlite,
                      recipes, project, aarch64, cluster, gigabytes, files, piles]

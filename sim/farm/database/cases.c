@@ -27,20 +27,37 @@ static int by_value(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
-/* Each scenario is a search of its own, or the others would hide one that reaches nothing. */
-static void add_exercised(struct farm_summary *summary, const char *scenario,
-                          const struct farm_run_cases *run)
+/* Returns the cases that a run has of a check. Its database may have other checks than this build.
+ */
+static struct sim_cases run_cases_of(const struct farm_summary *summary,
+                                     const struct farm_run_cases *run, enum counted_check check)
 {
     for (uint32_t i = 0; i < run->count && i < summary->cases.count; i++) {
-        if (strcmp(summary->checks.name[i], counted_check_text(CHECK_EXERCISED)) != 0)
+        if (strcmp(summary->checks.name[i], counted_check_text(check)) == 0)
+            return (struct sim_cases){run->of[i].judged, run->of[i].exempted,
+                                      run->of[i].not_judged};
+    }
+    return (struct sim_cases){};
+}
+
+/* Each scenario is a search of its own, or the others would hide one that reaches nothing, or that
+ * is often late. */
+static void add_to_scenario(struct farm_summary *summary, const struct farm_run *run,
+                            const struct farm_run_cases *counts)
+{
+    const struct sim_cases exercised = run_cases_of(summary, counts, CHECK_EXERCISED);
+    const struct sim_cases in_time = run_cases_of(summary, counts, CHECK_IN_TIME);
+
+    for (uint32_t at = 0; at < summary->scenario_count; at++) {
+        struct farm_scenario *const own = &summary->scenarios[at];
+        if (strcmp(own->name, run->scenario) != 0)
             continue;
-        for (uint32_t at = 0; at < summary->scenario_count; at++) {
-            struct farm_scenario *const own = &summary->scenarios[at];
-            if (strcmp(own->name, scenario) != 0)
-                continue;
-            own->exercised.judged += run->of[i].judged;
-            own->exercised.not_judged += run->of[i].not_judged;
-        }
+        own->exercised.judged += exercised.judged;
+        own->exercised.not_judged += exercised.not_judged;
+        if (own->in_time.exempted == 0)
+            own->late_seed = run->seed;
+        own->in_time.judged += in_time.judged;
+        own->in_time.exempted += in_time.exempted;
     }
 }
 
@@ -57,7 +74,7 @@ static void add_runs(struct farm_summary *summary, struct farm_store *store, uin
         if (!farm_run_cases(&run, &counts))
             continue;
         add_run(cases, &counts, run.signature != NULL);
-        add_exercised(summary, run.scenario, &counts);
+        add_to_scenario(summary, &run, &counts);
         if (counts.failover_permille != 0 && cases->failovers < summary->total.runs)
             failovers[cases->failovers++] = counts.failover_permille;
     }
@@ -98,7 +115,8 @@ void farm_cases_judge(struct farm_summary *summary, struct farm_store *store)
     for (uint32_t i = 0; i < summary->scenario_count; i++) {
         struct farm_scenario *const own = &summary->scenarios[i];
         if (own->unmet[0] == '\0' &&
-            sim_cases_vacuous(own->exercised, own->unmet, sizeof own->unmet))
+            (sim_cases_vacuous(own->exercised, own->unmet, sizeof own->unmet) ||
+             sim_cases_late(own->in_time, own->late_seed, own->unmet, sizeof own->unmet)))
             own->sums = summary->search.found[FOUND_UNMET] = true;
     }
     cases->slow = cases->failovers >= FARM_FAILOVERS_MIN &&

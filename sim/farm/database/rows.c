@@ -32,8 +32,9 @@ void farm_rows_close(struct farm_rows *rows)
 }
 
 /* The columns of struct farm_notes, for a row `r` of the table run, and a list of its defects. */
-#define NOTES_COLUMNS(defects) \
-    ", " FARM_IN_BASELINE " AS earlier, " FARM_IS_KNOWN " AS known, " defects
+#define NOTES_COLUMNS(defects)                                                              \
+    ", " FARM_IN_BASELINE " AS earlier, " FARM_IS_KNOWN " AS known, " FARM_IS_SUSPECTED "," \
+    " " defects
 #define NOTES_JOIN " LEFT JOIN temp.member USING(scenario, seed, left_out) "
 
 static const char *first_of(const char *old, const char *new)
@@ -43,9 +44,10 @@ static const char *first_of(const char *old, const char *new)
 
 static struct farm_notes notes_at(const struct farm_rows *rows, int column)
 {
-    struct farm_notes notes = {.known = number_at(rows->statement, column + 1) != 0};
+    struct farm_notes notes = {.known = number_at(rows->statement, column + 1) != 0,
+                               .suspected = number_at(rows->statement, column + 2) != 0};
     uint64_t numbers[FARM_NAMES_MAX];
-    const uint32_t count = farm_counts_split(some_text(rows->statement, column + 2), numbers);
+    const uint32_t count = farm_counts_split(some_text(rows->statement, column + 3), numbers);
 
     for (uint32_t i = 0, plans = 0; i < count; i++) {
         const struct farm_defect *const own = &rows->store->defects[numbers[i]];
@@ -61,7 +63,12 @@ static struct farm_notes notes_at(const struct farm_rows *rows, int column)
             notes.plans[plans++] = (struct farm_plan){own->kept, own->text};
     }
     const bool earlier = number_at(rows->statement, column) != 0;
-    if (notes.defect != NULL && !notes.defect->is_foreign)
+    /* A list also knows the runs of earlier farms. */
+    if (notes.suspected && notes.defect != NULL && defect_status(notes.defect) == STATUS_OPEN)
+        notes.suspected = notes.known = false;
+    if (notes.suspected)
+        notes.status = "suspected";
+    else if (notes.defect != NULL && !notes.defect->is_foreign)
         notes.status = notes.known ? "known" : notes.defect->is_new ? "new" : "open";
     else if (rows->store->known_of != NULL)
         notes.status = notes.known ? "known" : earlier ? "open" : "new";

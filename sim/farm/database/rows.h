@@ -24,7 +24,8 @@
 
 /* What this invocation adds to a failure group. Each string may be NULL. */
 struct farm_notes {
-    bool known; /* --known lists it, or its defect is known */
+    bool known;     /* --known lists it, its defect is known, or it is only suspected */
+    bool suspected; /* Its `status` says so. */
     /* "known" if --known lists it. Otherwise "new", or "open" if the baseline has it too. Without
      * --known, "open" is called "known", and there is no status without a baseline. */
     const char *status;

@@ -26,6 +26,13 @@ static void is_known(sqlite3_context *context, int count, sqlite3_value **values
     sqlite3_result_int(context, sim_known_lists(&store->known_of->known, signature, &run));
 }
 
+static void is_suspicion(sqlite3_context *context, int, sqlite3_value **values)
+{
+    const char *const signature = (const char *)sqlite3_value_text(values[0]);
+
+    sqlite3_result_int(context, signature != nullptr && sim_signature_is_suspicion(signature));
+}
+
 static void plain(sqlite3_context *context, int count, sqlite3_value **values)
 {
     const char *const signature = (const char *)sqlite3_value_text(values[count - 1]);
@@ -73,6 +80,9 @@ int farm_signatures_define(struct farm_store *store)
     sqlite3 *const db = store->db;
     int code = sqlite3_create_function(db, "is_known", 3, SQLITE_UTF8, store, is_known, NULL, NULL);
 
+    if (code == SQLITE_OK)
+        code = sqlite3_create_function(db, "is_suspicion", 1, SQLITE_UTF8, NULL, is_suspicion, NULL,
+                                       NULL);
     if (code == SQLITE_OK)
         code = sqlite3_create_function(db, "plain", 1, SQLITE_UTF8, NULL, plain, NULL, NULL);
     if (code == SQLITE_OK)

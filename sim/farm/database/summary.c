@@ -74,6 +74,7 @@ static void take_scenario(struct farm_scenario *scenario, sqlite3_stmt *row)
         .events = number_at(row, 13),
         .wall_ns = number_at(row, 14),
         .known = number_at(row, 15),
+        .suspected = number_at(row, 16),
     };
     const struct farm_tally *tally = &scenario->tally;
     scenario->too_excused = above(tally->excused, tally->runs, scenario->excused_max_ppm);
@@ -91,6 +92,7 @@ static void add_tally(struct farm_tally *sum, const struct farm_tally *tally)
     sum->hang += tally->hang;
     sum->memory += tally->memory;
     sum->known += tally->known;
+    sum->suspected += tally->suspected;
     sum->events += tally->events;
     sum->wall_ns += tally->wall_ns;
 }
@@ -104,6 +106,7 @@ static void read_scenarios(struct farm_summary *summary, struct farm_store *stor
         " sum(verdict='undecided'), sum(verdict='crash'), sum(verdict='hang'),"
         " sum(verdict='memory'), sum(rtrim(excuses, ' 0')<>''), sum(events), sum(wall_ns),"
         " sum(verdict NOT IN ('ok', 'undecided') AND " FARM_IS_KNOWN "),"
+        " sum(" FARM_IS_SUSPECTED "),"
         " scenario FROM run r GROUP BY scenario) r ON r.scenario=s.name ORDER BY s.name");
     while (summary->scenario_count < FARM_SCENARIOS_MAX && farm_store_step(store, rows)) {
         struct farm_scenario *scenario = &summary->scenarios[summary->scenario_count++];

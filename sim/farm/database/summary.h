@@ -28,7 +28,8 @@ struct farm_names {
 
 struct farm_tally {
     uint64_t runs, ok, broken, undecided, excused, crash, hang, memory;
-    uint64_t known; /* failed runs that --known lists */
+    uint64_t known;     /* failed runs that do not fail the farm */
+    uint64_t suspected; /* of those: they are not listed, but have broken only a prediction */
     uint64_t events, wall_ns;
 };
 
@@ -38,7 +39,8 @@ struct farm_scenario {
     uint64_t planned; /* runs of all shards; 0 with --for */
     uint64_t excused_max_ppm, undecided_max_ppm;
     struct farm_tally tally;
-    struct sim_cases exercised;
+    struct sim_cases exercised, in_time;
+    uint64_t late_seed;                    /* of its first late run */
     bool too_excused, too_undecided;       /* above the ceiling */
     bool sums;                             /* it has requirements on all runs together */
     bool sums_unjudged;                    /* there are too few runs to judge some of them */

@@ -85,7 +85,9 @@ static void put_verdict_text(const struct farm_page *page)
         fputs("The simulator failed", page->out);
     else if (summary->total.known != 0 &&
              (summary->status == SIM_EXIT_OK || summary->status == SIM_EXIT_HARNESS))
-        fputs("All failures are known", page->out);
+        fputs(summary->total.suspected != 0 ? "All failures are known or only suspected"
+                                            : "All failures are known",
+              page->out);
     else if (summary->status == SIM_EXIT_OK || summary->status == SIM_EXIT_HARNESS)
         fputs(summary->complete ? "All properties held" : "All properties held in these runs",
               page->out);

@@ -96,7 +96,8 @@ static void put_run(struct suite *suite, const struct farm_run *run)
     struct junit_test test = {
         name, JUNIT_ERROR, run->verdict, why, body == NULL ? run->replay : body, run->wall_ns};
     if (run->notes.known) { /* as other tools report an expected failure */
-        (void)snprintf(known, sizeof known, "known failure: %s", run->signature);
+        (void)snprintf(known, sizeof known, "%s: %s",
+                       run->notes.suspected ? "suspected" : "known failure", run->signature);
         test.outcome = JUNIT_SKIPPED;
         test.message = known;
     } else if (strcmp(run->verdict, "broken") == 0) {

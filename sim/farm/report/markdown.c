@@ -89,12 +89,12 @@ static void put_failure(FILE *out, struct farm_store *store, const struct farm_g
     free(entry);
 }
 
-enum section { NEW, OPEN, KNOWN, SECTION_COUNT };
+enum section { NEW, OPEN, SUSPECTED, KNOWN, SECTION_COUNT };
 
 static enum section section_of(const struct farm_group *group)
 {
     if (group->notes.known)
-        return KNOWN;
+        return group->notes.suspected ? SUSPECTED : KNOWN;
     return group->notes.status == NULL || strcmp(group->notes.status, "new") == 0 ? NEW : OPEN;
 }
 
@@ -119,7 +119,7 @@ static void put_section(FILE *out, struct farm_store *store, enum section sectio
                         const struct farm_arguments *arguments)
 {
     static const char *const headings[SECTION_COUNT] = {
-        "New failures", "Failures that are still open", "Known failures"};
+        "New failures", "Failures that are still open", "Suspicions", "Known failures"};
     struct farm_rows rows;
     struct farm_group group;
     uint64_t count = 0, listed = 0;

@@ -236,9 +236,10 @@ static void print_text(FILE *out, const struct farm_summary *summary,
     print_unused(out, summary);
     farm_report_scenarios(out, summary);
     farm_cases_tell_failures(out, &summary->cases, print_reason);
-    if (summary->total.known != 0)
+    if (summary->total.known > summary->total.suspected)
         fprintf(out, "known failures: %" PRIu64 " of %" PRIu64 " failed runs\n",
-                summary->total.known, farm_tally_failed(&summary->total));
+                summary->total.known - summary->total.suspected,
+                farm_tally_failed(&summary->total));
     if (summary->seeds_earlier != 0)
         fprintf(out, "%s\n", farm_seeds_text(summary, seeds));
     if (!summary->complete)
@@ -267,6 +268,16 @@ static bool writes_to_stdout(const struct farm_arguments *arguments)
             return true;
     }
     return false;
+}
+
+static void suspicions_warn(struct farm_summary *summary)
+{
+    char *const warnings = summary->never.warnings;
+
+    if (summary->total.suspected > 0)
+        octo_append(warnings, sizeof summary->never.warnings,
+                    "%sin %" PRIu64 " of the broken runs, " SIM_SUSPECTED,
+                    warnings[0] != '\0' ? ". Also, " : "", summary->total.suspected);
 }
 
 /* An entry counts even if no run of this farm has met it. */
@@ -312,6 +323,7 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
         farm_sums_judge(&summary, coverage, store);
         farm_cases_judge(&summary, store);
         farm_never_read(&summary, coverage, store);
+        suspicions_warn(&summary);
         farm_observations_read(&summary, store);
         sim_known_use_avoided(&summary.known, &summary.observations);
         farm_variation_count(store);

@@ -35,10 +35,14 @@ static void group_add(struct sarif_log *log, struct source_tree *tree,
         log, &(struct sarif_result){.symptom = cause.symptom,
                                     .title = title,
                                     .text = text,
-                                    .level = group->notes.known ? SARIF_NOTE : SARIF_ERROR,
+                                    .level = group->notes.suspected ? SARIF_WARNING
+                                             : group->notes.known   ? SARIF_NOTE
+                                                                    : SARIF_ERROR,
                                     .is_new = group->notes.status == nullptr ||
                                               strcmp(group->notes.status, "new") == 0,
-                                    .acceptance = group->notes.known ? "--known lists it" : nullptr,
+                                    .acceptance = group->notes.known && !group->notes.suspected
+                                                      ? "--known lists it"
+                                                      : nullptr,
                                     .identity = octo_hash(needs, strlen(needs), 0),
                                     .file = source.file,
                                     .line = source.line});

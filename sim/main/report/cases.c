@@ -7,6 +7,10 @@
 #define VACUOUS_RUNS_LEAST 10u /* Fewer may be chance, */
 #define VACUOUS_ONE_IN     4u  /* and so may a smaller share. */
 
+/* Of the correct kernel's runs, far fewer are late; see docs/measurements.md. */
+constexpr uint64_t LATE_RUNS_LEAST = 4;
+constexpr uint64_t LATE_ONE_IN = 500;
+
 struct sim_cases sim_cases_of(const struct case_counts *counts, size_t check)
 {
     octo_assert(check < COUNTED_CHECK_COUNT);
@@ -42,6 +46,25 @@ bool sim_cases_vacuous(struct sim_cases exercised, char *why, size_t why_bytes)
                    "non-vacuous: %" PRIu64 " of %" PRIu64
                    " runs acknowledged no operation, or missed a fault or a required event",
                    vacuous, runs);
+    return true;
+}
+
+bool sim_cases_often_late(struct sim_cases in_time)
+{
+    return in_time.exempted >= LATE_RUNS_LEAST &&
+           in_time.exempted * LATE_ONE_IN >= in_time.exempted + in_time.judged;
+}
+
+bool sim_cases_late(struct sim_cases in_time, uint64_t seed, char *why, size_t why_bytes)
+{
+    const uint64_t late = in_time.exempted, runs = late + in_time.judged;
+
+    if (!sim_cases_often_late(in_time))
+        return false;
+    (void)snprintf(why, why_bytes,
+                   "late: %" PRIu64 " of %" PRIu64 " runs exceeded a time bound; --seed %" PRIu64
+                   " --strict shows one",
+                   late, runs, seed);
     return true;
 }
 

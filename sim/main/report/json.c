@@ -135,6 +135,8 @@ static void put_verdict(struct octo_json *object, const struct sim_program *prog
         octo_json_text(object, "memory_hash", outcome->memory_hash != 0 ? text : NULL);
     }
     octo_json_bool(object, "complete", !outcome->stopped);
+    if (outcome->cases.late != nullptr)
+        octo_json_text(object, "late", outcome->cases.late);
     if (program->arguments.replay != NULL && outcome->options.host == OCTO_SIM_HOST_PROGRAMS)
         octo_json_text(object, "caveat",
                        outcome->replay.caveat[0] != '\0' ? outcome->replay.caveat : NULL);
@@ -255,6 +257,8 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     octo_json_number(&object, "broken", sums->broken);
     if (arguments->known != NULL)
         octo_json_number(&object, "known", sums->known);
+    if (sums->suspected > 0)
+        octo_json_number(&object, "suspected", sums->suspected);
     octo_json_number(&object, "undecided", sums->undecided);
     octo_json_number(&object, "without_faults", sums->calm);
     octo_json_number(&object, "events", sums->events);

@@ -9,6 +9,7 @@
 #include "sim/scenario/expected.h"
 #include "sim/scenario/programs.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #define LABEL_COLUMNS  24
@@ -174,7 +175,7 @@ static const char *tint(const struct sim_program *program, const struct run_resu
 {
     if (!program->colour)
         return "";
-    switch (run_status(outcome)) {
+    switch (outcome->is_suspected ? SIM_EXIT_UNDECIDED : run_status(outcome)) {
     case SIM_EXIT_OK:
         return "\033[32m";
     case SIM_EXIT_BROKEN:
@@ -340,6 +341,12 @@ void sim_report_run(const struct sim_program *program, const struct run_result *
                 result->acked == 0 && (user_engine() == NULL || user_engine()->request != NULL)
                     ? "acknowledged no operation, so it shows little"
                     : "did not exercise one of its kinds of fault");
+    if (outcome->is_suspected)
+        fprintf(program->out, "  warning   " SIM_SUSPECTED "\n");
+    else if (outcome->cases.late != nullptr && run_status(outcome) == SIM_EXIT_OK)
+        fprintf(program->out,
+                "  note      this run was late for the check '%s'; --strict shows the wait\n",
+                outcome->cases.late);
     user_notices_print(result->engine_checks, program->out);
     if (run_status(outcome) == SIM_EXIT_OK)
         sim_observations_warn(program->out, &outcome->observations, 0);
@@ -568,6 +575,14 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
     }
     sum_never(program, sums);
     sim_summary_missed(program->out, sums);
+    if (sums->cases.late != nullptr)
+        fprintf(program->out,
+                "  note      %" PRIu64 " of %" PRIu64
+                " runs exceeded a time bound, first seed %" PRIu64 " ('%s')\n",
+                sums->cases.exempted[CHECK_IN_TIME], sums->runs, sums->late_seed, sums->cases.late);
+    if (sums->suspected > 0)
+        fprintf(program->out, "  warning   in %" PRIu64 " of the broken runs, " SIM_SUSPECTED "\n",
+                sums->suspected);
     sim_observations_warn(program->out, &sums->observations, sums->runs);
     user_notices_print(sums->engine_checks, program->out);
     group_lines(program, &arguments->options);

@@ -486,6 +486,8 @@ static bool fourth(const struct sim_program *program, struct octo_plan *recordin
     bool good = plan_again(program, recording, &plan);
 
     request.plan = &plan;
+    if (request.doubts == DOUBTS_USUAL)
+        request.doubts = DOUBTS_AS_SEED;
     request.block = &block;
     if (good && sim_block_map(&block, &plan.options, plan.count, NULL))
         sim_block_fill(&block, PATTERN_FIRST, FILL_BYTES);

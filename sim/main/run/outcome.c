@@ -10,19 +10,20 @@ struct run_request sim_request(const struct sim_program *program)
 {
     const struct sim_arguments *const arguments = &program->arguments;
 
-    return (struct run_request){.machine = program->machine,
-                                .options = &arguments->options,
-                                .known = program->known,
-                                .environment = &arguments->environment,
-                                .strict = arguments->strict,
-                                .varied = arguments->branches || arguments->near != 0 ||
-                                          arguments->environment.count > 0,
-                                .diagnostics = {.calls = arguments->calls,
-                                                .memory = arguments->memory_hash,
-                                                .history = arguments->history,
-                                                .keep = arguments->keep,
-                                                .cores = arguments->dump},
-                                .cost = program->cost};
+    return (struct run_request){
+        .machine = program->machine,
+        .options = &arguments->options,
+        .known = program->known,
+        .environment = &arguments->environment,
+        .strict = arguments->strict,
+        .doubts = arguments->strict && arguments->replay == nullptr ? DOUBTS_END_RUN : DOUBTS_USUAL,
+        .varied = arguments->branches || arguments->near != 0 || arguments->environment.count > 0,
+        .diagnostics = {.calls = arguments->calls,
+                        .memory = arguments->memory_hash,
+                        .history = arguments->history,
+                        .keep = arguments->keep,
+                        .cores = arguments->dump},
+        .cost = program->cost};
 }
 
 struct search_settings sim_search_settings(const struct sim_program *program,
@@ -99,7 +100,7 @@ const char *sim_outcome_text(const struct run_result *outcome)
                                         [SIM_EXIT_STALE] = "stale"};
 
     octo_assert(outcome->error == SIM_EXIT_OK);
-    return texts[run_status(outcome)];
+    return outcome->is_suspected ? "suspected" : texts[run_status(outcome)];
 }
 
 uint64_t sim_outcome_faults(const struct run_result *outcome)
@@ -197,6 +198,8 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         octo_text_add(&line, " --replay %s", path);
         return;
     }
+    if (arguments->strict)
+        octo_text_add(&line, " --strict");
     if (arguments->scenario_name != NULL) {
         usual = arguments->scenario.options;
         sim_shell_word(arguments->scenario_name, word, sizeof word);

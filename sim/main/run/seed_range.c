@@ -101,6 +101,10 @@ void sim_sums_add(struct sim_sums *sums, const struct run_result *outcome)
         sums->missed_seed = outcome->options.seed;
         sums->cases.missed = outcome->cases.missed;
     }
+    if (sums->cases.late == nullptr) {
+        sums->late_seed = outcome->options.seed;
+        sums->cases.late = outcome->cases.late;
+    }
     add_all(sums->cases.judged, outcome->cases.judged, COUNTED_CHECK_COUNT);
     add_all(sums->cases.exempted, outcome->cases.exempted, COUNTED_CHECK_COUNT);
     add_all(sums->cases.not_judged, outcome->cases.not_judged, COUNTED_CHECK_COUNT);
@@ -213,7 +217,9 @@ struct judge_search sim_sums_judge(const struct sim_program *program, struct sim
         (judge_avoidance_fails(&sums->observations, sums->unmet, sizeof sums->unmet) ||
          observations_unmet(&sums->observations, sums->runs, sums->unmet, sizeof sums->unmet) ||
          sim_cases_vacuous(sim_cases_of(&sums->cases, CHECK_EXERCISED), sums->unmet,
-                           sizeof sums->unmet)) &&
+                           sizeof sums->unmet) ||
+         sim_cases_late(sim_cases_of(&sums->cases, CHECK_IN_TIME), sums->late_seed, sums->unmet,
+                        sizeof sums->unmet)) &&
         !program->arguments.json)
         fprintf(program->out, "%s\n", sums->unmet);
     for (uint32_t i = 0; i < scenario->sum_count; i++) {
@@ -230,11 +236,11 @@ struct judge_search sim_sums_judge(const struct sim_program *program, struct sim
     }
     struct judge_search search = sim_search(program, JUDGE_RANGE);
     search.found[FOUND_DIFFERENCE] = sums->different != 0;
-    search.found[FOUND_FAILURE] = sums->broken > sums->known;
+    search.found[FOUND_FAILURE] = sums->broken > sums->known + sums->suspected;
     search.found[FOUND_INTERNAL_ERROR] = sums->internal_errors != 0;
     search.found[FOUND_UNMET] = sums->unmet[0] != '\0';
     search.found[FOUND_UNDECIDED] = sums->undecided != 0;
-    search.found[FOUND_WARNING] = sums->warned;
+    search.found[FOUND_WARNING] = sums->warned || sums->suspected > 0;
     return search;
 }
 
@@ -276,7 +282,9 @@ static bool search_ends(const struct many *many)
     const struct test_search *const tests = many->program->tests;
     const struct test_results *const last = &many->outcome.failure.tests;
     const bool fails =
-        tests != NULL ? test_search_has_race(tests) : many->sums.broken > many->sums.known;
+        tests != NULL ? test_search_has_race(tests)
+                      : many->sums.broken > many->sums.known + many->sums.suspected ||
+                            sim_cases_often_late(sim_cases_of(&many->sums.cases, CHECK_IN_TIME));
 
     return (tests != NULL && (last->none_ran || last->unstarted)) ||
            ((fails || many->sums.different != 0) && !many->program->arguments.keep_going);
@@ -323,6 +331,19 @@ static void seed_expect(struct many *many)
     sim_run_announce(many->program, &options);
 }
 
+/* The second run that breaks a prediction fails, and with it the first. */
+static void suspicion_count(struct many *many)
+{
+    char signature[OCTO_SIGNATURE_BYTES];
+
+    octo_sim_signature(&many->outcome.sim.verdict, signature);
+    const uint64_t runs =
+        sim_groups_sum(&many->groups, sim_groups_number(&many->groups, signature)).runs;
+    many->outcome.is_suspected = runs == 1;
+    many->sums.suspected += runs == 1;
+    many->sums.suspected -= runs == 2 && many->sums.suspected > 0;
+}
+
 static void outcome_take(struct many *many)
 {
     many->signal = sim_crash_settle(&many->outcome);
@@ -332,6 +353,8 @@ static void outcome_take(struct many *many)
     const enum sim_novelty novelty =
         broken ? sim_groups_add(&many->groups, &many->outcome) : SIM_FAILURE_NEW;
     many->sums.known = many->groups.known_runs;
+    if (many->outcome.is_suspected)
+        suspicion_count(many);
     many->signal = novelty == SIM_FAILURE_KNOWN ? 0 : many->signal;
     if (broken && novelty != SIM_FAILURE_KNOWN)
         minimizable_take(&many->sums, &many->outcome);

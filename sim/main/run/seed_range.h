@@ -29,6 +29,8 @@ struct sim_sums {
     uint64_t excuses[OCTO_EXCUSE_COUNT];
     struct case_counts cases;
     uint64_t missed_seed; /* the first run that the check `exercised` has not judged */
+    uint64_t late_seed;   /* the first late run */
+    uint64_t suspected;   /* broken runs with a prediction that no other run has broken */
     struct sim_properties properties;
     bool warned;
     bool minimizable; /* A failure is not known. The first of the mildest sort has this seed. */

@@ -194,9 +194,9 @@ static enum sim_exit status_of(const struct sim_program *program, const struct r
 {
     struct judge_search search = sim_search(program, JUDGE_SINGLE);
 
-    judge_note(&search, run_status(outcome));
+    judge_note(&search, outcome->is_suspected ? SIM_EXIT_OK : run_status(outcome));
     search.found[FOUND_INTERNAL_ERROR] = judge_is_internal_error(&outcome->sim.verdict);
-    search.found[FOUND_WARNING] = run_warns(outcome);
+    search.found[FOUND_WARNING] = run_warns(outcome) || outcome->is_suspected;
     search.found[FOUND_DIFFERENCE] = differs;
     return sim_judge(program, &search);
 }

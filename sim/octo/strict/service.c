@@ -21,10 +21,6 @@
 #define ROUND_TRIPS     7u
 #define SPLIT_TRIPS     2u  /* A split vote costs another pre-vote and vote. */
 #define TERMS_MAX       16u /* Votes are not split this often in a row. */
-/* After this many campaigns in vain, a node doubles its timeout with each (kernel/raft/election.c).
- */
-#define USUAL_CAMPAIGNS 3u
-#define DOUBLINGS_MAX   6u
 
 struct strict_clients {
     uint32_t members;  /* The step has yet to ask these nodes. */
@@ -156,13 +152,9 @@ static octo_time_ns failover_due(const struct octo_world *world, struct strict_c
 {
     const uint32_t splits = splits_count(world, state);
     const uint32_t blocked = (state->members & ~machines_may_lead(world)) != 0 ? BLOCKED_WAITS : 0;
-    uint64_t count = WAITS + blocked;
-
-    for (uint32_t split = 1; split <= splits; split++)
-        count += UINT64_C(1) << octo_min_u64(split - octo_min_u64(split, USUAL_CAMPAIGNS),
-                                             DOUBLINGS_MAX);
     const octo_time_ns waits =
-        count * WAIT_TIMEOUTS * replicas_of(world)->config.election_timeout_ns;
+        (WAITS + blocked + splits) * WAIT_TIMEOUTS * replicas_of(world)->config.election_timeout_ns;
+
     return deadline_of(world, 0, state->killed_at, waits).latest +
            (ROUND_TRIPS + SPLIT_TRIPS * splits) * strict_round_trip_ns(world) + 2 * CLIENT_PAUSE_NS;
 }
@@ -203,22 +195,24 @@ enum strict_result strict_failover(struct octo_world *world, bool first, char *w
     const octo_time_ns due = failover_due(world, state);
 
     (void)snprintf(why, size, "writes do not resume");
-    if (until > due) {
-        world_break(world, OCTO_PROPERTY_LIVENESS,
-                    ABOUT_ELECTION "in the strict phase, writes have not resumed %" PRIu64
-                                   " ms after the leader " SAY_NODE " was killed; %" PRIu64
-                                   " ms are enough",
-                    (uint64_t)((until - state->killed_at) / OCTO_MS), state->killed,
-                    (uint64_t)((due - state->killed_at) / OCTO_MS));
-        world->over = true;
-    } else if (resumed || (ended && probe->count == PROBES_MAX)) {
+    if (until > due)
+        check_overdue(world, CHECK_STRICT_FAILOVER, OCTO_PROPERTY_LIVENESS,
+                      until - state->killed_at, due - state->killed_at,
+                      ABOUT_ELECTION "in the strict phase, writes have not resumed %" PRIu64
+                                     " ms after the leader " SAY_NODE " was killed; %" PRIu64
+                                     " ms are enough",
+                      (uint64_t)((until - state->killed_at) / OCTO_MS), state->killed,
+                      (uint64_t)((due - state->killed_at) / OCTO_MS));
+    if (world->over)
+        return STRICT_WAITS;
+    if (resumed || (ended && probe->count == PROBES_MAX)) {
         host_start(world, state->killed);
         if (!resumed)
             return STRICT_NOT_JUDGED;
         cases_of(world)->failover_permille = (until - state->killed_at) * 1000 / election_ns;
         return STRICT_DONE;
-    } else if (first || ended) {
-        request_send(world, state, strict_pick(world, state->members), false);
     }
+    if (first || ended)
+        request_send(world, state, strict_pick(world, state->members), false);
     return STRICT_WAITS;
 }

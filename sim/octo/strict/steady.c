@@ -59,8 +59,8 @@ static void forwarded_judge(struct octo_world *world, const struct request *requ
     if (request->command.forward && !request->shadowed &&
         strict_undisturbed(world, request->sent) &&
         (!request->decided || request->answer.code != request->status))
-        request_fail(world, request,
-                     "does not pass on the leader's answer, although nothing fails");
+        request_suspect(world, request,
+                        "does not pass on the leader's answer, although nothing fails");
 }
 
 enum strict_result strict_steady(struct octo_world *world, bool first, char *why, size_t size)

@@ -145,9 +145,10 @@ bool strict_look(struct octo_world *world)
         phase->begun = false;
         strict_progress(world);
     }
-    if (!world->over && world->now > phase->progress + world->swarm.heal_ns) {
-        world_break(world, OCTO_PROPERTY_LIVENESS, "in the strict phase, %s", why);
-        world->over = true;
-    }
+    /* The rest after the last step counts for that step. */
+    if (!world->over && world->now > phase->progress + world->swarm.heal_ns)
+        check_overdue(world, STEPS[octo_min_u64(phase->step, STEP_COUNT - 1)].check,
+                      OCTO_PROPERTY_LIVENESS, world->now - phase->progress, world->swarm.heal_ns,
+                      "in the strict phase, %s", why);
     return false;
 }

@@ -13,8 +13,8 @@ enum strict_result {
 };
 
 /* A step is called at each look of the world until it no longer waits. Before it begins, the
- * cluster is at rest. It ends the run itself if it finds a violation. To wait for longer than
- * world->swarm.heal_ns violates liveness; strict_progress starts that time again. */
+ * cluster is at rest. It ends the run itself if it finds a violation. Its time bound is
+ * world->swarm.heal_ns; strict_progress starts that time again. */
 typedef enum strict_result strict_step(struct octo_world *world, bool first, char *why,
                                        size_t size);
 void strict_progress(struct octo_world *world);

@@ -254,7 +254,7 @@ bool backups_take(struct octo_world *world, octo_node_id machine, octo_index lea
     backups->latest.index = 0;
     backups->origin = replicas_of(world)->oracles;
     if ((world->budget.out >> machine & 1) != 0) { /* A fault has taken its disk away. */
-        case_exempted(world, CHECK_BACKUP);
+        case_not_judged(world, CHECK_BACKUP);
         return false;
     }
     if (least == 0 && recover_alone(backups, machine, BACKUPS_FILE, bits, &backups->latest))

@@ -41,7 +41,7 @@ octo_time_ns cause_undisturbed_since(const struct octo_world *world, octo_node_i
 {
     return harmed_until(world, 1u << machine, HARM_CLOCK) > world->now
                ? OCTO_NEVER
-               : harmed_until(world, 1u << machine, HARM_CLOCK | HARM_PAUSE);
+               : deadline_of(world, machine, 0, 0).latest;
 }
 
 static bool interrupted(const struct octo_world *world, octo_node_id machine, octo_time_ns since)
@@ -182,8 +182,7 @@ void cause_note(struct octo_world *world, const struct sent *sent, enum octo_fat
 
     /* The timer of the call or the connection has not found this outcome overdue. */
     if (outcome != OCTO_FATE_NONE)
-        (void)exempt(world, CHECK_OUTCOME_TIME, 1u << sent->machine, HARM_PAUSE | HARM_CLOCK,
-                     sent->at);
+        case_judged(world, CHECK_OUTCOME_TIME);
     if (outcome == OCTO_FATE_DONE)
         service_judge(world, sent, outcome);
     if (!is_slow(world, sent->machine, sent->at))
@@ -241,8 +240,8 @@ static bool expired(struct octo_world *world, const struct sent *sent, enum octo
     if (outcome != OCTO_FATE_NO_LEADER && outcome != OCTO_FATE_BUSY &&
         (outcome != OCTO_FATE_UNKNOWN || !may_be_unknown(world, sent)))
         return false;
-    return exempt(world, CHECK_EARLY_TIMEOUT, 1u << sent->machine, HARM_CLOCK, sent->at) ||
-           timed_out(world, sent);
+    case_judged(world, CHECK_EARLY_TIMEOUT);
+    return timed_out(world, sent);
 }
 
 static void unexplained_judge(struct octo_world *world, void *context)
@@ -302,7 +301,7 @@ static void expiry_note(struct octo_world *world)
 {
     const octo_node_id leader = replicas_leader(world);
 
-    if (leader == 0 || !harmed(world, 1u << leader, HARM_CLOCK, world->now))
+    if (leader == 0 || world->hosts[leader].clock_away_ppm == 0)
         return;
     const struct octo_host_node *const host = &world->hosts[leader];
     const octo_u128 speed = (octo_u128)(PPM + host->clock_drift_ppm + host->clock_away_ppm);

@@ -79,9 +79,8 @@ static void closed(struct octo_world *world, struct redis_connection *connection
         return;
     }
     /* A pause delays the write of a reply, and the idle time counts from before that. */
-    const bool paused = idles && harmed(world, 1u << machine, HARM_PAUSE, connection->served_at);
     connection->may_drop =
-        drop_exempt(world, machine, paused ? HARM_PAUSE : 0, connection->opened_at);
+        drop_exempt(world, machine, idles ? HARM_PAUSE : 0, connection->opened_at);
 }
 
 /* A shutdown waits for the requests in progress, until its timeout or a second signal. */

@@ -223,12 +223,13 @@ static void dial_judge(struct machine *machine, const struct octo_transport_even
     struct octo_world *const world = machine->world;
     const octo_time_ns pause = cluster_sizes(world)->redial_ns + servers_of(world)->turn_ns;
 
+    if (dialed->closed_at != 0)
+        case_judged(world, CHECK_PEER);
     if (dialed->closed_at != 0 &&
-        !exempt(world, CHECK_PEER, 1u << machine->id, HARM_PAUSE | HARM_CLOCK, dialed->closed_at) &&
         world->now >
             deadline_of(world, machine->id, dialed->closed_at, pause).latest + DIAL_SLACK_NS)
-        BREACH(machine, LIVENESS, SAY_NODE " waits too long before it dials a peer again",
-               machine->id);
+        check_broken(world, CHECK_PEER, OCTO_PROPERTY_LIVENESS,
+                     SAY_NODE " waits too long before it dials a peer again", machine->id);
     dialed->closed_at = 0;
     dialed->stream = event->stream;
     monitor_dial_paid(machine, &dialed->paid_until, now);
@@ -269,10 +270,8 @@ static bool timeout_exempt(struct machine *machine, const struct octo_transport_
     const struct octo_server_sizes *const sizes = cluster_sizes(world);
     const uint32_t harms = HARM_STOP | HARM_PAUSE | HARM_CLOCK | HARM_LINK | HARM_MEMORY;
 
-    if (socket != NULL && socket->other->machine == 0) { /* This is an intruder. */
-        case_exempted(world, CHECK_PEER);
+    if (socket != NULL && socket->other->machine == 0) /* An intruder is no peer. */
         return true;
-    }
     const uint32_t peers =
         socket != NULL ? 1u << socket->other->machine : machines_in_slot(world, event->node);
     if (links_too_slow(world, machine->id, peers)) {
@@ -291,6 +290,8 @@ static bool timeout_exempt(struct machine *machine, const struct octo_transport_
     return exempt(world, CHECK_PEER, 1u << machine->id | peers, harms, since);
 }
 
+#define REFUSES_PEER SAY_NODE " refuses a " SAY_REWORDED("legitimate", "sound") " peer: %s"
+
 /* No stream alters bytes, so a peer that seems to send nonsense shows a bug on one of the sides. */
 void monitor_refused(struct machine *machine, const struct octo_transport_event *event,
                      const struct socket *socket)
@@ -301,10 +302,11 @@ void monitor_refused(struct machine *machine, const struct octo_transport_event 
                          refusal == OCTO_REFUSAL_MALFORMED || refusal == OCTO_REFUSAL_SENDER;
     const bool timeout = refusal == OCTO_REFUSAL_SILENT || refusal == OCTO_REFUSAL_SLOW;
 
-    if (garbled || (timeout && !timeout_exempt(machine, event, socket)))
-        BREACH(machine, TRANSPORT,
-               SAY_NODE " refuses a " SAY_REWORDED("legitimate", "sound") " peer: %s", machine->id,
-               octo_refusal_text(refusal));
+    if (garbled)
+        BREACH(machine, TRANSPORT, REFUSES_PEER, machine->id, octo_refusal_text(refusal));
+    else if (timeout && !timeout_exempt(machine, event, socket))
+        check_broken(machine->world, CHECK_PEER, OCTO_PROPERTY_TRANSPORT, REFUSES_PEER, machine->id,
+                     octo_refusal_text(refusal));
 }
 
 __attribute__((noinline)) static void event_judge(const struct server_engine *servers,

@@ -27,12 +27,12 @@ void new_leader_judge(struct octo_world *world, octo_node_id machine, struct las
         (last.to != 0 && !changed))
         return;
     const octo_time_ns waited = world->now - known->since;
-    if (exempt(world, CHECK_NEW_LEADER, 1u << machine, HARM_PAUSE, known->since) ||
-        waited <= SLACK_NS + 2 * servers_of(world)->turn_ns)
+    case_judged(world, CHECK_NEW_LEADER);
+    if (world->now <= deadline_of(world, machine, known->since, 0).latest + SLACK_NS +
+                          2 * servers_of(world)->turn_ns)
         return;
-    world_break(world, OCTO_PROPERTY_AVAILABILITY,
-                SAY_NODE
-                " has known a new leader for %llu ms, and has not sent it a waiting request",
-                machine, (unsigned long long)(waited / OCTO_MS));
-    world->over = true;
+    check_broken(world, CHECK_NEW_LEADER, OCTO_PROPERTY_AVAILABILITY,
+                 SAY_NODE
+                 " has known a new leader for %llu ms, and has not sent it a waiting request",
+                 machine, (unsigned long long)(waited / OCTO_MS));
 }

@@ -49,7 +49,7 @@ static void visit_end(struct octo_world *world, struct clone *clone)
 
 static bool silence_exempt(struct octo_world *world, const struct clone *clone, octo_time_ns since)
 {
-    return exempt(world, CHECK_PEER, 1u << clone->model | 1u << clone->victim, SILENCING,
+    return exempt(world, CHECK_CLONE, 1u << clone->model | 1u << clone->victim, SILENCING,
                   since - octo_min_u64(since, 2 * cluster_sizes(world)->silence_ns));
 }
 

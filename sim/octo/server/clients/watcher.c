@@ -113,9 +113,9 @@ static const char *reply_fault(struct octo_world *world, const struct watcher *w
 
     if (watcher->tag[1] != '\0' && same != (result_hash == watcher->result_hash))
         return "with a tag that does not follow the result";
-    if (!same || watcher->left ||
-        exempt(world, CHECK_EARLY_TIMEOUT, 1u << sent->machine, HARM_CLOCK, sent->at))
+    if (!same || watcher->left)
         return NULL;
+    case_judged(world, CHECK_EARLY_TIMEOUT);
     if (!cause_elapsed(world, sent->machine, sent->at, watcher->wait_ns))
         return "without a change, before its time is up";
     if (watcher->attempted_at + CLOCK_ROUNDING_NS <

@@ -55,10 +55,8 @@ octo_time_ns apply_crash_stopwatch(void *context)
  * sent a damaged one. */
 static bool snapshot_owed(struct machine *machine)
 {
-    const bool passed_on =
-        machine->crash.failed && harmed(machine->world, EVERY_NODE, HARM_DATA_LOST, 0);
-
-    return !exempt(machine->world, CHECK_APPLY_RETRY, passed_on ? EVERY_NODE : 1u << machine->id,
+    return !exempt(machine->world, CHECK_APPLY_RETRY,
+                   machine->crash.failed ? EVERY_NODE : 1u << machine->id,
                    HARM_DISK_FAULTY | HARM_DATA_LOST, 0);
 }
 

@@ -21,6 +21,18 @@
 /* A snapshot may need the leader, then the missing entries, and then several attempts. */
 #define SNAPSHOT_TIMEOUTS 4u
 
+/* The key of "add" differs from seed to seed, and would split the signature of a failure. */
+static int line_shown(const struct request *request)
+{
+    return (int)octo_min_u64(
+        strcspn(request->line, request->command.newcomer.key_of != 0 ? " " : ""), 40);
+}
+
+/* This expands to the report about a request, and the first of its arguments. */
+#define REQUEST_REPORT(request, format)                                           \
+    "asked \"%.*s\", " SAY_NODE " " format, line_shown(request), (request)->line, \
+        (request)->command.machine
+
 void request_fail(struct octo_world *world, const struct request *request, const char *format, ...)
 {
     char what[OCTO_WHY_BYTES / 2];
@@ -29,11 +41,14 @@ void request_fail(struct octo_world *world, const struct request *request, const
     va_start(values, format);
     (void)vsnprintf(what, sizeof what, format, values);
     va_end(values);
-    /* The key of "add" differs from seed to seed, and would split the signature of a failure. */
-    const int shown = (int)strcspn(request->line, request->command.newcomer.key_of != 0 ? " " : "");
-    world_break(world, OCTO_PROPERTY_ADMINISTRATION, "asked \"%.*s\", " SAY_NODE " %s",
-                shown < 40 ? shown : 40, request->line, request->command.machine, what);
+    world_break(world, OCTO_PROPERTY_ADMINISTRATION, REQUEST_REPORT(request, "%s"), what);
     world->over = true;
+}
+
+void request_suspect(struct octo_world *world, const struct request *request, const char *what)
+{
+    check_broken(world, CHECK_ADMIN_RESULT, OCTO_PROPERTY_ADMINISTRATION,
+                 REQUEST_REPORT(request, "%s"), what);
 }
 
 int64_t answer_number(const char *text, const char *key, int64_t missing)
@@ -264,7 +279,7 @@ static void snapshot_judge(struct octo_world *world, const struct request *reque
     const bool crowded = answer->busy && server_clients_crowd_leader(world);
 
     if (failed_undisturbed(world, request, !answer->ok && !crowded))
-        request_fail(world, request, "reports an error, although nothing has failed");
+        request_suspect(world, request, "reports an error, although nothing has failed");
     if (!answer->ok)
         return;
     if (answer->value >
@@ -302,7 +317,7 @@ static bool forwarding_failed(struct octo_world *world, const struct request *re
     if (!request->command.forward)
         return false;
     if (failed_undisturbed(world, request, unknown && !request->decided && !request->deposed))
-        request_fail(world, request, "gives up on the leader, although nothing has failed");
+        request_suspect(world, request, "gives up on the leader, although nothing has failed");
     return !request->answer.ok && (unknown || request->executor == 0);
 }
 
@@ -391,54 +406,49 @@ static octo_time_ns time_allowed(struct octo_world *world, const struct request 
     return waits && !request->decided ? TRANSFER_TIMEOUTS * election_ns : 0;
 }
 
-/* A snapshot has to hold all that was committed before the command. It may wait for those entries
- * for as long as the node keeps applying them. */
-static void catch_up_note(struct octo_world *world, struct request *request)
+/* A request that depends on other nodes, or on its disk, has only an estimate for its time. */
+static void request_bound_judge(struct octo_world *world, const struct request *request)
 {
-    struct octo_node_view view;
+    const octo_node_id machine = request->command.machine;
+    const octo_time_ns bound = availability_bound(world);
+    const octo_time_ns timeout_ns =
+        cluster_settings(world, machine)->options.request_timeout_ms * OCTO_MS;
 
-    if (request->command.verb != VERB_SNAPSHOT || request->applied >= request->answer.committed ||
-        !replica_look(world, request->command.machine, &view) || view.applied <= request->applied)
+    if (request->command.verb == VERB_SNAPSHOT && world->now < request->disk_full_until &&
+        machine_overdue(world, machine, request->sent, SNAPSHOT_TIMEOUTS * timeout_ns + bound)) {
+        const octo_time_ns began = deadline_of(world, machine, request->sent, 0).latest;
+        check_overdue(
+            world, CHECK_ADMIN_TIME, OCTO_PROPERTY_ADMINISTRATION, world->now - began,
+            SNAPSHOT_TIMEOUTS * timeout_ns + bound,
+            REQUEST_REPORT(request, ABOUT_DISK "neither succeeds nor fails on a full disk"));
+    }
+    if (world->now <= request->sent + bound || !operator_judges(world, OCTO_PROPERTY_AVAILABILITY))
         return;
-    request->applied = view.applied;
-    request->advanced = world->now;
+    const octo_time_ns since = octo_max_u64(request->sent, availability_since(world, machine));
+    if (since != OCTO_NEVER && world->now > since + bound)
+        check_overdue(world, CHECK_ADMIN_TIME, OCTO_PROPERTY_ADMINISTRATION, world->now - since,
+                      bound,
+                      REQUEST_REPORT(request, "has not answered within %" PRIu64
+                                              " ms, although a sound majority is there"),
+                      (uint64_t)(bound / OCTO_MS));
 }
 
 static void request_deadline_judge(struct octo_world *world, const struct request *request)
 {
     const octo_node_id machine = request->command.machine;
-
-    if (stopping(world, machine))
-        return;
     /* A node that is the only voter may be waiting for the look-up of its name, to open its port.
      */
     const bool resolves = request->command.verb == VERB_ADD && request->executor == 0 &&
                           request->answer_bytes == 0 && world->swarm.look_up_ppm > 0;
-    const octo_time_ns owed =
-        octo_max_u64(request->owed, resolves ? harmed_until(world, 1u << machine, HARM_LINK) : 0);
-    if (machine_overdue(world, machine, owed, time_allowed(world, request))) {
+
+    if (stopping(world, machine))
+        return;
+    if (request->owed == OCTO_NEVER || resolves)
+        request_bound_judge(world, request);
+    else if (machine_overdue(world, machine, request->owed, time_allowed(world, request)))
         request_fail(world, request, "has not %s after %" PRIu64 " ms, although it could",
                      request->answer_bytes == 0 ? "answered" : "closed the connection",
                      (uint64_t)((world->now - request->owed) / OCTO_MS));
-        return;
-    }
-    const octo_time_ns timeout_ns =
-        cluster_settings(world, machine)->options.request_timeout_ms * OCTO_MS;
-    if (request->command.verb == VERB_SNAPSHOT && world->now < request->disk_full_until &&
-        machine_overdue(world, machine, request->sent,
-                        SNAPSHOT_TIMEOUTS * timeout_ns + availability_bound(world))) {
-        request_fail(world, request, ABOUT_DISK "neither succeeds nor fails on a full disk");
-        return;
-    }
-    const octo_time_ns bound = availability_bound(world);
-    if (world->now <= octo_max_u64(request->sent, request->advanced) + bound ||
-        request->owed != OCTO_NEVER || !operator_judges(world, OCTO_PROPERTY_AVAILABILITY))
-        return;
-    const octo_time_ns available = availability_since(world, machine);
-    if (available != OCTO_NEVER && world->now > available + bound)
-        request_fail(world, request,
-                     "has not answered within %" PRIu64 " ms, although a sound majority is there",
-                     (uint64_t)(bound / OCTO_MS));
 }
 
 bool deadlines_judge(struct octo_world *world)
@@ -448,10 +458,8 @@ bool deadlines_judge(struct octo_world *world)
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
         struct request *request = operator_of(world)->processes[machine].requests;
         pending = stop_deadline_judge(world, machine) || request != NULL || pending;
-        for (; request != NULL; request = request->next) {
-            catch_up_note(world, request);
+        for (; request != NULL; request = request->next)
             request_deadline_judge(world, request);
-        }
     }
     return pending;
 }

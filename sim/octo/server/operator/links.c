@@ -182,7 +182,7 @@ static void refusal_judge(struct octo_world *world, const struct request *reques
 {
     if (request->links_sound && links_sound(world, &request->command) &&
         !operator_exempt(world, request->command.machine, request->sent))
-        request_fail(world, request, "reports a broken link, although nothing has failed");
+        request_suspect(world, request, "reports a broken link, although nothing has failed");
 }
 
 static void approval_judge(struct octo_world *world, const struct request *request,

@@ -123,10 +123,9 @@ static void line_write(struct octo_world *world, const struct command *command, 
 static void crowd_note(struct octo_world *world, octo_node_id machine)
 {
     struct process_watch *process = &operator_of(world)->processes[machine];
-    const octo_time_ns since =
-        octo_max_u64(process->abandoned_at, harmed_until(world, 1u << machine, HARM_PAUSE));
 
-    if (world->now > since + OPERATOR_POLL_NS)
+    if (world->now >
+        deadline_of(world, machine, process->abandoned_at, 0).latest + OPERATOR_POLL_NS)
         process->abandoned = 0;
     uint32_t count = process->abandoned + (operator_of(world)->has_forwarded ? REMOTE_MAX : 0);
     for (struct request *request = requests_at(world, machine); request; request = request->next)
@@ -200,8 +199,7 @@ static void answer_written(struct octo_world *world, struct request *request, co
 {
     char text[ANSWER_BYTES_MAX];
 
-    (void)exempt(world, CHECK_ADMIN_TIME, 1u << request->command.machine, HARM_PAUSE | HARM_CLOCK,
-                 request->sent); /* These put off the deadline of machine_overdue. */
+    case_judged(world, CHECK_ADMIN_TIME);
     request->answer_bytes = size;
     request->owed = world->now;
     if (size < 3 || size > sizeof text || memchr(bytes, '\n', size) != bytes + size - 1) {

@@ -130,9 +130,6 @@ struct request {
     octo_time_ns sent;
     octo_time_ns disk_full_until; /* The disk was full at that time, and stays so until this one. */
     octo_time_ns owed;            /* From this time on, the answer depends on no other node. */
-    /* For SNAPSHOT, the node was last seen to catch up at that time, and had applied this much. */
-    octo_time_ns advanced;
-    octo_index applied;
     uint32_t down; /* These machines have been down at each step of the kernel that has it. */
     bool connected;
     bool may_close; /* The server has a reason to close the connection without an answer. */
@@ -536,7 +533,9 @@ void results_stepped(struct octo_world *world, octo_node_id machine, const struc
 
 /* ---- answers.c, status.c, peers.c ------------------------------------------------------------ */
 
-/* request_fail records a violation of "administration" about a request. */
+/* request_fail records a violation of "administration" about a request. request_suspect reports
+ * that it has not ended as `admin-result` predicts. */
+void request_suspect(struct octo_world *world, const struct request *request, const char *what);
 __attribute__((format(printf, 3, 4))) void request_fail(struct octo_world *world,
                                                         const struct request *request,
                                                         const char *format, ...);
