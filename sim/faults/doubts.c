@@ -99,11 +99,15 @@ void check_overdue(struct octo_world *world, enum counted_check check, enum octo
     va_end(arguments);
 }
 
+/* A plan that no longer reaches its coverage probes would only be called stale. */
 void doubts_verdict(const struct octo_world *world, struct octo_verdict *verdict)
 {
     const struct doubts *const doubts = &world->harms->doubts;
+    const bool yields =
+        verdict->property == OCTO_PROPERTY_NONE
+            ? !verdict->undecided
+            : verdict->property == OCTO_PROPERTY_NON_VACUOUS && is_judged_as_plan(world);
 
-    if (world->over && doubts->stands && verdict->property == OCTO_PROPERTY_NONE &&
-        !verdict->undecided)
+    if (world->over && doubts->stands && yields)
         *verdict = doubts->verdict;
 }

@@ -67,6 +67,10 @@ class Runs(Doubts):
         self.seed("", 0, "--record", "a.plan")
         self.assertEqual(self.replay("late:1", 1)["signature"], "availability: a client waits {late}")
         self.assertEqual(self.replay("prediction:1", 1)["verdict"], "broken")
+        with open(self.home / "a.plan", "a") as plan:
+            plan.write("marks stepped-down-quorum\n")
+        self.assertEqual(self.replay("", 1)["property"], "non-vacuous")
+        self.assertEqual(self.replay("late:1", 1)["property"], "availability")
 
     def test_a_plan_ends_at_the_doubt_that_it_expects(self):
         run = self.seed("prediction:1", 0, "--record", "a.plan")
