@@ -366,8 +366,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	bytes that clients send and receive, which may be passwords.
 
 *--fail-on-warning*
-	Exit with status 1 instead of 0 if a run has a warning, such as a node that served no
-	operation. The verdicts stay as they are, and a range runs to its end.
+	Exit with status 1 instead of 0 if a run has a warning, such as a suspected run or a node
+	that served no operation. A late run has none. The verdicts stay as they are, and a range runs to its end.
 
 *--no-checkpoints*
 	For programs: begin every run of a range or a sweep at the start, not at a copy of an

@@ -334,11 +334,20 @@ static struct defect *entry_count(struct defect_list *list, const struct failure
     return entry;
 }
 
+/* A suspicion does not recur if a later command only runs its seed again. */
+static bool is_same_suspicion(const struct defect *defect, const struct failure *failure)
+{
+    return defect != nullptr && defect->state == DEFECT_OPEN && defect->runs == 1 &&
+           defect->seed == failure->seed && sim_signature_is_suspicion(failure->signature);
+}
+
 void list_take(struct defect_list *list, const struct failure *failure)
 {
     struct defect *const defect = explainer_of(list, failure);
     struct defect *const entry = list_entry(list, failure->run.symptom);
 
+    if (is_same_suspicion(defect, failure) || is_same_suspicion(entry, failure))
+        return;
     if (defect != NULL) {
         run_count(list, defect, failure);
         return;

@@ -3,6 +3,7 @@
 #include "sim/decisions/table.h"
 #include "sim/faults/exempt.h"
 #include "sim/results/signatures.h"
+#include "sim/workload/clients.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -33,7 +34,7 @@ static void lateness_count(struct octo_world *world, enum counted_check check)
 {
     struct case_counts *const cases = cases_of(world);
 
-    world->harms->doubts.is_late = true;
+    world->harms->doubts.late_at = world->now;
     cases->late = counted_check_text(check);
     cases->judged[CHECK_IN_TIME] = 0;
     cases->exempted[CHECK_IN_TIME] = 1;
@@ -51,13 +52,13 @@ static void doubt_add(struct octo_world *world, enum counted_check check,
     verdict_set(&verdict, property, report, false);
     verdict_describe(&verdict, is_late ? SIGNATURE_LATE : SIGNATURE_SUSPECTED);
     world->over = ends_run(world, &verdict);
-    if (world->over || !(doubts->is_suspected || (is_late && doubts->is_late))) {
+    if (world->over || !(doubts->is_suspected || (is_late && doubts->late_at != 0))) {
         doubts->verdict = verdict;
         doubts->stands = world->over || !is_late || is_judged_as_plan(world);
     }
     if (!is_late)
         doubts->is_suspected = true;
-    else if (!doubts->is_late)
+    else if (doubts->late_at == 0)
         lateness_count(world, check);
 }
 
@@ -97,6 +98,21 @@ void check_overdue(struct octo_world *world, enum counted_check check, enum octo
     va_start(arguments, format);
     violation_take(world, check, property, waited <= BOUND_WIDTH * bound, format, arguments);
     va_end(arguments);
+}
+
+void doubts_faults_end(struct octo_world *world)
+{
+    struct doubts *const doubts = &world->harms->doubts;
+    char signature[OCTO_SIGNATURE_BYTES], why[OCTO_WHY_BYTES];
+
+    if (doubts->is_suspected || doubts->late_at <= world->clients->acked_at ||
+        cases_of(world)->late != counted_check_text(CHECK_AVAILABILITY))
+        return;
+    sim_signature_bare(verdict_finding(&doubts->verdict).signature, signature);
+    memcpy(why, doubts->verdict.why, sizeof why);
+    verdict_rename(&doubts->verdict, signature, why);
+    verdict_describe(&doubts->verdict, SIGNATURE_SUSPECTED);
+    doubts->is_suspected = doubts->stands = true;
 }
 
 /* A plan that no longer reaches its coverage probes would only be called stale. */

@@ -20,7 +20,8 @@ constexpr uint32_t BOUND_WIDTH = 4;
 struct doubts {
     bool are_allowed;
     uint32_t unjudged; /* the properties that the run does not check, as bits */
-    bool is_late, is_suspected;
+    bool is_suspected;
+    octo_time_ns late_at;        /* The run was first late then; 0: never. */
     bool stands;                 /* `verdict` is that of the run, if that has no other. */
     struct octo_verdict verdict; /* of the weightiest doubt */
 };
@@ -41,6 +42,11 @@ void doubts_allow(struct octo_world *world, uint32_t unjudged);
                                                             enum octo_property property,
                                                             octo_time_ns waited, octo_time_ns bound,
                                                             const char *format, ...);
+
+/* doubts_faults_end is called when the permanent faults end. They cannot outlast the clients'
+ * operations. If none of those has succeeded since the run was late, the cluster may be stuck, so
+ * the lateness becomes a suspicion. */
+void doubts_faults_end(struct octo_world *world);
 
 /* doubts_verdict replaces the engine's verdict if the run is over, has passed, and a doubt stands.
  */

@@ -8,6 +8,7 @@
 #include "sim/base/texts.h"
 #include "sim/defects/marks.h"
 #include "sim/findings/copies.h"
+#include "sim/main/report/cases.h"
 #include "sim/main/report/json.h"
 #include "sim/main/run/test_search.h"
 
@@ -32,8 +33,9 @@ static enum sim_exit conclude(struct findings *findings)
     sums->complete = !sums->interrupted;
     search.found[FOUND_WARNING] |= report_warns(list);
     if (list->fork.exists) {
-        list->fork.has_failed =
-            list->has_other_failure || (search.found[FOUND_WARNING] && search.fail_on_warning);
+        list->fork.has_failed = list->has_other_failure ||
+                                sim_cases_often_late(sim_cases_of(&sums->cases, CHECK_IN_TIME)) ||
+                                (search.found[FOUND_WARNING] && search.fail_on_warning);
         list->fork.is_unmet = search.found[FOUND_UNMET] && !has_unverified;
     }
     entries_publish(findings, true);

@@ -36,6 +36,12 @@ bool sim_signature_is_suspicion(const char *signature)
     return fnmatch(DOUBTED " {" SIGNATURE_SUSPECTED "}", signature, FNM_EXTMATCH) == 0;
 }
 
+bool sim_signature_is_doubt(const char *signature)
+{
+    return sim_signature_is_suspicion(signature) ||
+           fnmatch(DOUBTED " {" SIGNATURE_LATE "}", signature, FNM_EXTMATCH) == 0;
+}
+
 /* The output of a check and the name of a test may end with braces of their own. */
 void sim_signature_bare(const char *signature, char bare[OCTO_SIGNATURE_BYTES])
 {

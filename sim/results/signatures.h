@@ -4,10 +4,11 @@
 
 #include "sim/sim.h"
 
-/* These descriptions mark the verdict of a doubt (sim/faults/doubts.h). sim_signature_is_suspicion
- * says whether a signature, or its symptom, has the second. */
+/* These descriptions mark the verdict of a doubt (sim/faults/doubts.h). The functions say whether a
+ * signature, or its symptom, has either of them, or the second. */
 #define SIGNATURE_LATE      "late"
 #define SIGNATURE_SUSPECTED "broken prediction"
+bool sim_signature_is_doubt(const char *signature);
 bool sim_signature_is_suspicion(const char *signature);
 
 /* sim_signature_bare removes the description in braces (verdict_describe), if there is one. */

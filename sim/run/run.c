@@ -25,6 +25,15 @@ static void hooks_remove(struct run *run)
     run->request.watch = NULL;
 }
 
+/* A search for the doubt of a plan has to judge its seeds as that plan is judged. */
+static enum doubts_rule doubts_of(const struct run_request *request)
+{
+    return request->plan == nullptr && request->sought != nullptr &&
+                   sim_signature_is_doubt(request->sought->expect)
+               ? DOUBTS_END_RUN
+               : request->doubts;
+}
+
 bool run_open(struct run *run, const struct run_request *request)
 {
     static const struct octo_watch without_text = {.line = NULL};
@@ -37,7 +46,7 @@ bool run_open(struct run *run, const struct run_request *request)
         request->diagnostics,
         failed_tests_sought(request),
         request->omission,
-        request->doubts};
+        doubts_of(request)};
 
     *run = (struct run){
         .request = *request, .began_ns = sim_clock_ns(), .began_cpu_ns = cost_total_ns()};
@@ -154,7 +163,7 @@ void run_end(struct run *run, struct run_result *result)
         known_look_up(request, result);
     if (request->plan == NULL) {
         result->is_suspected =
-            request->doubts == DOUBTS_USUAL && !result->known &&
+            doubts_of(request) == DOUBTS_USUAL && !result->known &&
             sim_signature_is_suspicion(verdict_finding(&result->sim.verdict).signature);
         return;
     }

@@ -277,6 +277,8 @@ static void look_loud(struct octo_world *world)
     const bool quiet = quiet_due(world);
     if (!quiet && !permanent_due(world))
         return;
+    if (quiet && world->permanent.begun)
+        doubts_faults_end(world);
     if (quiet)
         schedule_end(world);
     else

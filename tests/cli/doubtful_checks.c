@@ -3,10 +3,12 @@
  *
  *   prediction, other   one of two predictions is broken when the first leader is elected
  *   late, stuck         a wait then lasts as long as the wide bound, or longer
+ *   unanswered          the run is late after its last operation, while permanent faults last
  *   promise             a promise is broken later */
 #include "sim/faults/exempt.h"
 #include "sim/farm/farm.h"
 #include "sim/octo/replicas.h"
+#include "sim/workload/clients.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,7 +37,9 @@ void leaders_follow(struct octo_world *world, octo_node_id id, const struct octo
     real_leaders_follow(world, id, event, effects, yields);
     if (world->elections == 0)
         return;
-    if (is_wanted(world, "late") || is_wanted(world, "stuck"))
+    if (is_wanted(world, "late") || is_wanted(world, "stuck") ||
+        (is_wanted(world, "unanswered") && clients_done(world) && !world->quiet &&
+         world->now > world->clients->acked_at))
         check_overdue(world, CHECK_AVAILABILITY, OCTO_PROPERTY_AVAILABILITY,
                       4 * BOUND_NS + is_wanted(world, "stuck"), BOUND_NS, "a client waits");
     if (is_wanted(world, "prediction"))

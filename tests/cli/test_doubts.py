@@ -88,6 +88,20 @@ class Runs(Doubts):
         for doubts in "late:1", "prediction:1":
             self.assertTrue(self.seed(doubts, 0, "--check-determinism")["deterministic"])
 
+    def test_the_verifier_judges_other_seeds_by_the_doubt_that_it_seeks(self):
+        self.tool("late:*", 0, "--scenario", "small.yaml", "--seed", 1, "--record", "a.plan")
+        self.tool("late:*", 0, "min", "a.plan", "-o", "late.plan")
+        self.assertIn("still fails", self.tool("late:3", 1, "--verify", "late.plan"))
+        self.seed("promise:*", 1, "--record", "a.plan")
+        self.tool("promise:*", 0, "min", "a.plan", "-o", "lost.plan")
+        self.assertIn("fixed", self.tool("prediction:3", 0, "--verify", "lost.plan"))
+
+    def test_a_late_run_is_suspected_if_nothing_succeeds_until_its_permanent_faults_end(self):
+        (self.home / "small.yaml").write_text(SCENARIO + "faults:\n  node-late: on\n")
+        self.assertEqual(self.seed("late:1", 0)["verdict"], "ok")
+        self.assertIn("availability: a client waits {broken prediction}",
+                      self.sim("unanswered:*", 1, "--seeds", "1..30", "--json"))
+
     def test_a_property_that_is_off_has_no_doubts(self):
         (self.home / "small.yaml").write_text(SCENARIO + "oracles:\n  steady-lead: off\n")
         self.assertEqual(self.seed("prediction:1", 0)["verdict"], "ok")
@@ -145,6 +159,16 @@ class Lists(Doubts):
         self.assertEqual(self.search(doubts, 1, "list", "1..6", "--fail-on-warning")["status"], "suspected")
         entry = self.search(doubts, 1, "change", "1..9", "--baseline", "list", "--only-new")
         self.assertEqual((entry["status"], entry["runs"]), ("open", 2))
+
+    def test_the_same_seed_is_no_recurrence(self):
+        for _ in range(2):
+            self.assertEqual(self.search("prediction:2", 0, "list", "1..3")["runs"], 1)
+        self.assertEqual(self.search("prediction:2", 0, "change", "1..3", "--baseline", "list", "--only-new")["runs"], 1)
+
+    def test_a_shard_that_is_often_late_fails_its_merge(self):
+        for shard, doubts, status in (1, "late:*", 1), (2, "", 0):
+            self.sim(doubts, status, "--findings", f"shard-{shard}", "--shard", f"{shard}/2", "--seeds", "1..12")
+        self.tool("", 1, "--findings", "all", "--merge", "shard-1", "shard-2")
 
     def test_suspicions_of_two_shards_recur_in_their_merge(self):
         doubts = "prediction:2 prediction:5"

@@ -273,14 +273,16 @@ def bugs(scope: Scope) -> None:
     turn = journal.turn_among(hunts)
     known = known_seeds()
     scope.run(turn)
-    journal.end_turn(turn, hunts)
     for hunt in hunts:
-        # octo-bugs builds what it needs.
+        # Only a pass is kept under this narrower digest, because the cause of a failure may be outside it.
         catch = dataclasses.replace(hunt, name=f"{hunt.name} by these oracles", needs=(), inputs=CATCHERS, exact=True)
+        if journal.has_passed(catch):
+            continue
         if hunt is not turn:
-            scope.run(catch)
-        elif not journal.has_passed(catch) and journal.is_good(turn):
+            scope.run(hunt)
+        if journal.is_good(hunt) and not scope.report.only_lists:
             journal.record(catch, True)
+    journal.end_turn(turn, hunts)
     if known.read_text() != (ROOT / KNOWN_SEEDS).read_text():
         print(f"        tools/check --update would refresh {KNOWN_SEEDS}, which saves time", flush=True)
 

@@ -7,7 +7,7 @@
 #define VACUOUS_RUNS_LEAST 10u /* Fewer may be chance, */
 #define VACUOUS_ONE_IN     4u  /* and so may a smaller share. */
 
-/* Of the correct kernel's runs, far fewer are late; see docs/measurements.md. */
+/* A correct kernel is late in far fewer runs, and so few late runs may be chance. */
 constexpr uint64_t LATE_RUNS_LEAST = 4;
 constexpr uint64_t LATE_ONE_IN = 500;
 

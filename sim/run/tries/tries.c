@@ -349,7 +349,8 @@ static enum try_ending ending_of(const struct trial *trial, char *why)
 {
     const struct octo_verdict *const verdict = &trial->result->sim.verdict;
 
-    if (verdict->property != OCTO_PROPERTY_NONE && verdict->property != OCTO_PROPERTY_NON_VACUOUS) {
+    if (verdict->property != OCTO_PROPERTY_NONE && verdict->property != OCTO_PROPERTY_NON_VACUOUS &&
+        !trial->result->is_suspected) {
         (void)snprintf(why, TRY_WHY_BYTES, "%s", verdict->why);
         return TRY_FAILS;
     }
