@@ -435,18 +435,6 @@ Test(oracles_end, a_read_of_the_past)
     rig_broke(LINEARIZABLE);
 }
 
-/* ---- Availability ------------------------------------------------------------------------------
- */
-
-static const struct octo_service service = {
-    .node_count = 3,
-    .election_ns = 150 * OCTO_MS,
-    .message_ns = OCTO_MS,
-    .disk_ns = OCTO_MS,
-    .retry_ns = 10 * OCTO_MS,
-    .timeout_ns = 200 * OCTO_MS,
-};
-
 Test(oracles_end, redis_replies_are_decoded_strictly)
 {
     static const struct {
