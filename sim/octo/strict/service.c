@@ -12,15 +12,15 @@
 
 /* A follower waits for up to two election timeouts. It may have to do so twice, because the others
  * refuse their pre-vote if they have heard the leader later than it has, or have a longer log. */
-#define WAIT_TIMEOUTS   2u
-#define WAITS           2u
+#define WAIT_TIMEOUTS 2u
+#define WAITS         2u
 /* A node that is set never to lead stands after it has refused four candidates for their logs. */
-#define BLOCKED_WAITS   4u
+#define BLOCKED_WAITS 4u
 /* An election takes a pre-vote, a vote and a no-op. The client then hears of the leader, opens a
  * session and writes. Each of these is a round trip with two syncs in a row. */
-#define ROUND_TRIPS     7u
-#define SPLIT_TRIPS     2u  /* A split vote costs another pre-vote and vote. */
-#define TERMS_MAX       16u /* Votes are not split this often in a row. */
+#define ROUND_TRIPS   7u
+#define SPLIT_TRIPS   2u  /* A split vote costs another pre-vote and vote. */
+#define TERMS_MAX     16u /* Votes are not split this often in a row. */
 
 struct strict_clients {
     uint32_t members;  /* The step has yet to ask these nodes. */
