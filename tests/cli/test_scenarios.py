@@ -660,7 +660,7 @@ class Files(FolderCase):
         self.assertEqual((judged["verdict"], judged["property"]), ("broken", "liveness"))
         ignored = self.run_file(hopeless + "  liveness: off\n")
         self.assertEqual((ignored["verdict"], ignored["acked"]), ("ok", 0))
-        self.assertEqual(ignored["hash"], judged["hash"])
+        self.assertEqual(ignored["hash"], self.run_file(hopeless, "--strict")["hash"])
 
     def test_bandwidth_slows_a_link_down(self):
         wide = self.run_file("mix: none\nnetwork:\n  latency: 1ms\n")
