@@ -52,9 +52,9 @@ def errors(document):
 
 class Schema(FolderCase):
     def refusal(self, text):
-        """Returns what the parser says. No run is made, because --strict is only for plans."""
+        """Returns what the parser says. No run is made, because --tries is only for --verify."""
         (self.home / "a.yaml").write_text(text)
-        return execute(PROGRAM, "a.yaml", "--strict", status=2, cwd=self.home).stderr
+        return execute(PROGRAM, "a.yaml", "--tries", 1, status=2, cwd=self.home).stderr
 
     def test_it_is_a_schema(self):
         jsonschema.Draft7Validator.check_schema(SCHEMA)
