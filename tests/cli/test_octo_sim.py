@@ -82,7 +82,7 @@ BAD_USAGE = [
     (["--replay", "x", "--nodes", "3"], "--replay"),
     (["--replay", "x", "--seeds", "1..2"], "--replay"),
     (["--check-determinism", "--replay", "x"], "--replay"),
-    (["--strict", "--findings", "list"], "--replay"),
+    (["--strict", "--findings", "list", "--for", "1s"], "--replay"),
     (["--keep-going"], "--seeds"),
     (["--check-determinism", "--until", "5"], "--until"),
     (["--check-determinism", "--trace", "x"], "--trace"),
