@@ -62,10 +62,10 @@ static octo_time_ns sound_wait(const struct octo_world *world, const struct octo
 /* If the run goes on, a wait that goes on too is overdue again. */
 static void violate(struct octo_world *world)
 {
-    if (!world->engine->checks->check_waited(world, world->availability.counts.longest_ns))
+    if (!world->engine->checks->check_waited(world, world->availability.overdue_ns))
         world->over = true;
     else if (world->harms->doubts.are_allowed)
-        world->availability.overdue_at = 0;
+        world->availability.overdue_at = world->availability.overdue_ns = 0;
 }
 
 /* A scenario that does not require recovery from its faults does not require answers during them
@@ -80,7 +80,16 @@ static bool judged(const struct octo_world *world)
            ((unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0 && finish_too_slow(world) == NULL);
 }
 
-/* Checks a wait against the bound. Only a wait that is longer than all earlier ones matters. */
+/* Returns the length up to which a wait is neither the longest nor overdue. Only a late run has had
+ * a wait beyond the bound. */
+static octo_time_ns harmless_ns(const struct octo_world *world)
+{
+    const octo_time_ns longest = world->availability.counts.longest_ns;
+
+    return world->harms->doubts.is_late ? octo_min_u64(longest, availability_bound(world))
+                                        : longest;
+}
+
 static void wait_judge(struct octo_world *world, const struct octo_waiter *waiter)
 {
     struct octo_availability *const availability = &world->availability;
@@ -90,14 +99,18 @@ static void wait_judge(struct octo_world *world, const struct octo_waiter *waite
         return;
     /* This upper bound avoids most searches for a sound majority. */
     const octo_time_ns earliest = octo_min_u64(endpoints_since(world, waiter), world->now);
-    if (waiter->waited + (world->now - earliest) <= availability->counts.longest_ns ||
-        !judged(world))
+    const octo_time_ns harmless = harmless_ns(world);
+    if (waiter->waited + (world->now - earliest) <= harmless || !judged(world))
         return;
     const octo_time_ns waited = sound_wait(world, waiter, &first);
-    if (waited <= availability->counts.longest_ns)
+    if (waited <= harmless)
         return;
-    availability->counts.longest_ns = waited;
-    if (availability->overdue_at == 0 && waited > availability_bound(world))
+    availability->counts.longest_ns = octo_max_u64(availability->counts.longest_ns, waited);
+    if (waited <= availability_bound(world))
+        return;
+    availability->overdue_until = world->now;
+    availability->overdue_ns = octo_max_u64(availability->overdue_ns, waited);
+    if (availability->overdue_at == 0)
         availability->overdue_at = world->now;
 }
 

@@ -41,6 +41,8 @@ struct octo_availability {
     octo_time_ns sampled;    /* The statistics cover the time up to here. */
     bool sound;              /* There was a sound majority at that time. */
     octo_time_ns overdue_at; /* A wait exceeded the bound at this time; the verdict is pending. */
+    octo_time_ns overdue_ns; /* The longest wait since then lasted this long. */
+    octo_time_ns overdue_until; /* A wait was last seen beyond the bound then; 0: never. */
     struct octo_sim_availability counts;
 };
 

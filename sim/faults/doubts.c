@@ -34,7 +34,7 @@ static void lateness_count(struct octo_world *world, enum counted_check check)
 {
     struct case_counts *const cases = cases_of(world);
 
-    world->harms->doubts.late_at = world->now;
+    world->harms->doubts.is_late = true;
     cases->late = counted_check_text(check);
     cases->judged[CHECK_IN_TIME] = 0;
     cases->exempted[CHECK_IN_TIME] = 1;
@@ -50,15 +50,21 @@ static void doubt_add(struct octo_world *world, enum counted_check check,
     if (world->over || (doubts->unjudged >> property & 1) != 0)
         return;
     verdict_set(&verdict, property, report, false);
+    if (is_late) {
+        doubts->latest = verdict;
+        verdict_describe(&doubts->latest, SIGNATURE_SUSPECTED);
+    }
+    if (check == CHECK_ADMIN_TIME)
+        doubts->command_at = world->now;
     verdict_describe(&verdict, is_late ? SIGNATURE_LATE : SIGNATURE_SUSPECTED);
     world->over = ends_run(world, &verdict);
-    if (world->over || !(doubts->is_suspected || (is_late && doubts->late_at != 0))) {
+    if (world->over || !(doubts->is_suspected || (is_late && doubts->is_late))) {
         doubts->verdict = verdict;
         doubts->stands = world->over || !is_late || is_judged_as_plan(world);
     }
     if (!is_late)
         doubts->is_suspected = true;
-    else if (doubts->late_at == 0)
+    else if (!doubts->is_late)
         lateness_count(world, check);
 }
 
@@ -100,19 +106,37 @@ void check_overdue(struct octo_world *world, enum counted_check check, enum octo
     va_end(arguments);
 }
 
-void doubts_faults_end(struct octo_world *world)
+void doubts_suspect(struct octo_world *world)
 {
     struct doubts *const doubts = &world->harms->doubts;
-    char signature[OCTO_SIGNATURE_BYTES], why[OCTO_WHY_BYTES];
 
-    if (doubts->is_suspected || doubts->late_at <= world->clients->acked_at ||
-        cases_of(world)->late != counted_check_text(CHECK_AVAILABILITY))
+    if (world->over || doubts->is_suspected || !doubts->is_late)
         return;
-    sim_signature_bare(verdict_finding(&doubts->verdict).signature, signature);
-    memcpy(why, doubts->verdict.why, sizeof why);
-    verdict_rename(&doubts->verdict, signature, why);
-    verdict_describe(&doubts->verdict, SIGNATURE_SUSPECTED);
+    doubts->verdict = doubts->latest;
     doubts->is_suspected = doubts->stands = true;
+}
+
+bool doubts_keep_faults(const struct octo_world *world)
+{
+    const octo_time_ns overdue_at = world->harms->doubts.command_at;
+
+    return overdue_at != 0 && world->now < overdue_at + DOUBTS_LOOK_NS;
+}
+
+void doubts_faults_end(struct octo_world *world)
+{
+    if (world->availability.overdue_until > world->clients->acked_at)
+        doubts_suspect(world);
+}
+
+void doubts_uncount(const struct octo_verdict *verdict, struct case_counts *cases)
+{
+    if (cases->late == nullptr || verdict->property == OCTO_PROPERTY_NONE ||
+        sim_signature_is_doubt(verdict_finding(verdict).signature))
+        return;
+    cases->late = nullptr;
+    cases->judged[CHECK_IN_TIME] = 1;
+    cases->exempted[CHECK_IN_TIME] = 0;
 }
 
 /* A plan that no longer reaches its coverage probes would only be called stale. */

@@ -353,7 +353,7 @@ bool permanent_overdue(const struct octo_world *world)
     const bool exempt = (world->options.tuning.unjudged >> OCTO_PROPERTY_AVAILABILITY & 1) != 0 ||
                         world->availability.health.quorums.candidates == 0;
     const octo_time_ns asked = world->engine->clients_waiting(world);
-    const uint32_t bounds = STALL_BOUNDS * (world->harms->doubts.late_at != 0 ? BOUND_WIDTH : 1);
+    const uint32_t bounds = STALL_BOUNDS * (world->harms->doubts.is_late ? BOUND_WIDTH : 1);
 
     if (world->swarm.timed_clients)
         return world->now >= permanent_timed_end(world);

@@ -125,6 +125,7 @@ static void world_read(const struct octo_world *world, const struct octo_plan *p
     result->stopped = !octo_world_over(world);
     octo_world_result(world, &result->sim);
     result->cases = cases_so_far(world);
+    doubts_uncount(&result->sim.verdict, &result->cases);
     memcpy(result->excuses, world->excuses, sizeof result->excuses);
     if (world->options.host != OCTO_SIM_HOST_PROGRAMS) {
         linked_faults_count(plan, result);

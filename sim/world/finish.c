@@ -257,7 +257,8 @@ static bool quiet_due(const struct octo_world *world)
     if (plan_calm(world))
         return world->now >= plan_quiet_ns(world);
     if (world->permanent.begun)
-        return (!world->swarm.timed_clients && clients_done(world)) || permanent_overdue(world);
+        return (!world->swarm.timed_clients && clients_done(world) && !doubts_keep_faults(world)) ||
+               permanent_overdue(world);
     return !world->permanent.drawn && faults_over(world);
 }
 

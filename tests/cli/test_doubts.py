@@ -14,6 +14,28 @@ SIM, = take_paths(1)
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 
 SCENARIO = "name: small\nhost: kernel\nnodes: 3\noperations: 30\nmix: none\n"
+# A correct leader serves 200 clients one at a time, so the last ones are late.
+CROWDED = """\
+octo-plan 2
+scenario crowded.yaml
+| name: crowded
+| mix: none
+| clients:
+|   count: 200
+|   give-up: 600s
+| faults:
+|   node-late: on
+| schedule:
+|   stage-operations: 100%
+host kernel
+seed 3
+nodes 3
+ops 320
+base seeded
+
+setting what=append-entries value=1
+setting what=inflight value=1
+"""
 SUSPICION = "steady-lead: a node leads {broken prediction}"
 
 
@@ -99,8 +121,17 @@ class Runs(Doubts):
     def test_a_late_run_is_suspected_if_nothing_succeeds_until_its_permanent_faults_end(self):
         (self.home / "small.yaml").write_text(SCENARIO + "faults:\n  node-late: on\n")
         self.assertEqual(self.seed("late:1", 0)["verdict"], "ok")
-        self.assertIn("availability: a client waits {broken prediction}",
-                      self.sim("unanswered:*", 1, "--seeds", "1..30", "--json"))
+        for earlier in "", "late:*", "slow:*":
+            self.assertIn("availability: a client waits {broken prediction}",
+                          self.sim(f"{earlier} unanswered:*", 1, "--seeds", "1..30", "--json"))
+
+    def test_a_late_operation_that_succeeds_last_is_no_suspicion(self):
+        (self.home / "a.plan").write_text(CROWDED)
+        self.assertRegex(self.replay("", 1)["signature"], r"^availability: .* \{late\}$")
+
+    def test_permanent_faults_stay_while_a_command_is_overdue(self):
+        (self.home / "small.yaml").write_text(SCENARIO + "faults:\n  node-late: on\n")
+        self.assertEqual(self.seed("hung:1", 1)["signature"], "liveness: the operator waits")
 
     def test_a_property_that_is_off_has_no_doubts(self):
         (self.home / "small.yaml").write_text(SCENARIO + "oracles:\n  steady-lead: off\n")
@@ -120,6 +151,11 @@ class Searches(Doubts):
         (self.home / "known").write_text("steady-lead: a node leads\n")
         for search in self.sim, self.farm:
             search("prediction:*", 0, "--seeds", "1..3", "--known", "known", "--fail-on-warning")
+
+    def test_a_listed_failure_is_not_counted_as_late(self):
+        (self.home / "known").write_text("availability: a client waits\n")
+        for search in self.sim, self.farm:
+            search("slow:* stuck:*", 0, "--seeds", "1..8", "--known", "known")
 
     def test_too_many_late_runs_fail_a_scenario(self):
         for search in self.sim, self.farm:

@@ -435,6 +435,21 @@ Test(oracles_end, a_read_of_the_past)
     rig_broke(LINEARIZABLE);
 }
 
+Test(oracles_end, the_bound_of_an_answer_is_the_sum_of_its_documented_terms)
+{
+    const struct octo_service service = {
+        .node_count = 3,
+        .election_ns = 150 * OCTO_MS,
+        .message_ns = 2 * OCTO_MS,
+        .disk_ns = OCTO_MS,
+        .retry_ns = 5 * OCTO_MS,
+        .timeout_ns = 200 * OCTO_MS,
+        .reconnect_ns = 7 * OCTO_MS,
+    };
+
+    cr_assert_eq(octo_service_bound(&service), (1700 + 600 + 12 * 309 + 600 + 7) * OCTO_MS);
+}
+
 Test(oracles_end, redis_replies_are_decoded_strictly)
 {
     static const struct {

@@ -421,6 +421,8 @@ static void request_bound_judge(struct octo_world *world, const struct request *
             world, CHECK_ADMIN_TIME, OCTO_PROPERTY_ADMINISTRATION, world->now - began,
             SNAPSHOT_TIMEOUTS * timeout_ns + bound,
             REQUEST_REPORT(request, ABOUT_DISK "neither succeeds nor fails on a full disk"));
+        if (world->now + DOUBTS_LOOK_NS >= request->disk_full_until)
+            doubts_suspect(world);
     }
     if (world->now <= request->sent + bound || !operator_judges(world, OCTO_PROPERTY_AVAILABILITY))
         return;
