@@ -117,7 +117,7 @@ class Build:
             check = Check(f"{self.name}: {test['name']}", command, needs=needs, linked="linked" in suites,
                           inputs=[f"{name}={value}" for name, value in sorted(test["env"].items())
                                   if name != "LD_LIBRARY_PATH"],
-                          always="gate" in suites and not (self is RELEASE and "short" in suites))
+                          always="gate" in suites and ("short" not in suites if self is RELEASE else "timed" in suites))
             tests.append(Test(test["name"], suites, check, not test["is_parallel"]))
         return tests
 

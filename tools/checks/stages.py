@@ -126,6 +126,16 @@ def tests_to_run(scope: Scope, build: Build, tests: list[Test]) -> list[Test]:
             (scope.short if build is RELEASE and "short" in test.suites else scope.remaining)]
 
 
+def tests_to_repeat(scope: Scope, known: list[Test]) -> list[Test]:
+    """The gate runs each test of programs. One that has passed with sanitizers and the same inputs is repeated in the
+    release build, which takes about a third of the time."""
+    journal = scope.report.journal
+    passed = {test.name for test in SANITIZE.tests(scope.report) if "gate" in test.suites and journal.is_good(test.check)}
+    tests = [test for test in known if test.name in passed and not RELEASE.in_full_suite(test)]
+    journal.seen.update(test.check.name for test in tests)
+    return tests if journal.is_gate else []
+
+
 def tidy_by_folder(build: Build, test: Test) -> list[Check]:
     """Splits the test that runs clang-tidy, so that a change repeats it only for the folders that it reaches."""
     objects: dict[str, list[pathlib.Path]] = {}
@@ -141,6 +151,8 @@ def builds(scope: Scope) -> None:
     for build in BUILDS if scope.remaining else [RELEASE]:
         known = build.tests(scope.report)
         chosen = tests_to_run(scope, build, known)
+        if build is RELEASE and scope.remaining:
+            chosen += tests_to_repeat(scope, known)
         tests = [test for test in chosen if "tidy" not in test.suites]
         leftovers = build.leftovers(scope.report, "all" if scope.repeats else build.also_made,
                                     [test for test in known if build.in_full_suite(test)]) if scope.remaining else []
