@@ -42,7 +42,6 @@ void octo_oracles_sound(struct octo_oracles *oracles, const struct octo_service 
     oracles->sound_since = since;
     oracles->sound_leaders = 0;
     oracles->sound_leaders_max = ELECTIONS + LEADS_AWAY * service->clocks_away;
-    oracles->service_bound = octo_service_bound(service);
 }
 
 static int node_say(const struct octo_oracles *oracles, octo_node_id id,

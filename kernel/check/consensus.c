@@ -32,8 +32,9 @@ static void grant_check(const struct seen *seen, const struct octo_append_respon
 {
     const struct octo_raft *const raft = seen->raft;
 
-    RULE(GOT(APPEND_REQUEST) || seen->was->ack_due || raft->acked != seen->was->acked ||
-         raft->told != seen->was->told);
+    /* A request that is refused for a long entry is answered for the entries before that. */
+    RULE(GOT(APPEND_REQUEST) || TRACED(REFUSE) || seen->was->ack_due ||
+         raft->acked != seen->was->acked || raft->told != seen->was->told);
     RULE(grant->round == raft->round && grant->hint_index <= raft->verified);
     RULE(grant->hint_term >= octo_min_u64(grant->hint_index, raft->stored));
 }

@@ -159,7 +159,7 @@ void octo_oracles_sound_end(struct octo_oracles *oracles)
 
 void oracle_lead_begins(struct octo_oracles *oracles, const struct oracle_step *step)
 {
-    if (oracles->service_bound == 0 || step->seen->time < oracles->sound_since)
+    if (oracles->sound_leaders_max == 0 || step->seen->time < oracles->sound_since)
         return;
     oracles->sound_leaders++;
     if (oracles->sound_leaders > oracles->sound_leaders_max)

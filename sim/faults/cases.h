@@ -44,7 +44,7 @@ enum check_kind {
     C(EARLY_TIMEOUT, "early-timeout", PROMISE) /* It does not time out before that. */             \
     C(NO_TIMEOUT, "no-timeout", PROMISE) /* It does not time out under a steady leader. */         \
     C(NEW_LEADER, "new-leader", PREDICTION) /* It follows a new leader at once. */                 \
-    C(OVERLOAD, "overload", PROMISE) /* Too many clients get most of the peak throughput. */       \
+    C(OVERLOAD, "overload", TIME_BOUND) /* Too many clients get most of the peak throughput. */    \
     C(CONNECTION, "connection", PROMISE) /* A server keeps the connection of a client. */          \
     C(REPLY, "reply", PROMISE) /* A reply is the one that the connection's model gives. */         \
     C(PEER, "peer", PREDICTION) /* A server takes no peer for silent, and dials in time. */        \

@@ -132,7 +132,8 @@ void client_command_ended(struct octo_world *world, uint32_t number, enum octo_f
     const bool failed = unknown || outcome == OCTO_FATE_NO_LEADER ||
                         outcome == OCTO_FATE_NOT_READY ||
                         ((outcome == OCTO_FATE_BUSY || state->shed) && busy_in_vain(world, number));
-    latency_answered(world, number);
+    if (!failed)
+        latency_answered(world, number);
     if (overload_paces(world))
         overload_ended(world, number, outcome);
     if (failed)

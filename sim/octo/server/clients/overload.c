@@ -192,14 +192,20 @@ static void overload_judge(struct octo_world *world)
         overload->limit == LIMIT_CPU
             ? rate_of(1, apply_ns)
             : rate_of(overload->peak.acked, overload->flood_at - overload->peak.began);
-    const uint64_t flood = rate_of(overload->flood.acked, world->now - overload->flood.began);
+    const octo_time_ns took = world->now - overload->flood.began;
+    const uint64_t flood = rate_of(overload->flood.acked, took);
+    const octo_time_ns bound =
+        overload->flood.acked * OCTO_SECOND * 100 / octo_max_u64(PERCENT_MIN * peak, 1);
 
-    if (100 * flood < PERCENT_MIN * peak)
-        world_break(world, OCTO_PROPERTY_AVAILABILITY,
-                    "the %s allow %llu writes per second, but %u clients get %llu, and %u outcomes "
-                    "are unknown",
-                    LIMIT_NAMES[overload->limit], (unsigned long long)peak, world->clients->count,
-                    (unsigned long long)flood, overload->unknown);
+    if (took > bound) {
+        check_overdue(
+            world, CHECK_OVERLOAD, OCTO_PROPERTY_AVAILABILITY, took, bound,
+            "the %s allow %llu writes per second, but %u clients get %llu, and %u outcomes "
+            "are unknown",
+            LIMIT_NAMES[overload->limit], (unsigned long long)peak, world->clients->count,
+            (unsigned long long)flood, overload->unknown);
+        doubts_suspect(world); /* The writes are over, so no longer wait can follow. */
+    }
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
         shares_judge(world, machine);
 }

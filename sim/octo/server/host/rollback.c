@@ -1,6 +1,7 @@
 #include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/server/backups/backups.h"
+#include "sim/octo/server/operator/state.h"
 #include "sim/octo/server/state.h"
 
 #include <stdio.h>
@@ -89,6 +90,16 @@ static bool init_repeats(const struct machine_settings *settings)
     return options->node_count == settings->founders;
 }
 
+/* A member that has had no term cannot tell a leftover directory from the right one, and halts. */
+static bool members_recorded(const struct octo_world *world, octo_node_id witness)
+{
+    for (uint32_t set = machines_members(world) & ~(1u << witness); set != 0; set &= set - 1) {
+        if (!directories_recorded(world, witness, (octo_node_id)__builtin_ctz(set)))
+            return false;
+    }
+    return true;
+}
+
 /* The leader stays a witness, because it is among those that refuse the directory. */
 static void number_draw(struct octo_world *world, octo_node_id machine, bool initialized)
 {
@@ -100,7 +111,8 @@ static void number_draw(struct octo_world *world, octo_node_id machine, bool ini
     uint64_t bits;
 
     if (!directories_recorded(world, rollback->witness, machine) ||
-        (initialized && !init_repeats(cluster_settings(world, machine))) ||
+        !(initialized ? init_repeats(cluster_settings(world, machine))
+                      : members_recorded(world, rollback->witness)) ||
         !world_chance(world, &key, initialized ? NUMBERED_PPM : LEFTOVER_PPM, false, &bits))
         return;
     for (octo_node_id other = 1; other <= world->options.node_count; other++)

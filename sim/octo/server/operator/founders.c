@@ -49,6 +49,9 @@ void founders_decide(struct octo_world *world, uint64_t window)
         .purpose = OCTO_DECIDE_OPERATOR, .detail = DECIDE_FOUNDERS, .identity = {window}};
     uint64_t bits;
 
+    /* The false founders have the IDs of members, which would not refuse their disks. */
+    if (world->swarm.on[OCTO_FAULT_DISK_SWAP])
+        return;
     if (!world->swarm.on[OCTO_FAULT_OPERATOR_MISTAKE] || !churn_usual(&world->options) ||
         world->permanent.drawn || replicas_of(world)->rollout.on || state->founded_again ||
         host_count(spares_apart(world)) < 2 || !world_chance(world, &key, WINDOW_PPM, false, &bits))
