@@ -46,7 +46,7 @@ void octo_node_time_tick(struct octo_node *node, struct octo_step *step)
     if (node->applied < log->last && octo_log_time(log, log->last) >= due)
         return; /* an entry that will fire the timer is in flight */
     if (time < due) {
-        octo_step_deadline(step, step->now + (due - time));
+        octo_step_deadline(step, octo_raft_time_reached(&node->raft, due));
         return;
     }
     const struct octo_entry tick = {.kind = OCTO_ENTRY_TICK};

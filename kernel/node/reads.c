@@ -155,7 +155,8 @@ __attribute__((noinline)) static void reads_follow(struct octo_node *node, struc
         octo_step_abandoned(step, node->led);
     }
     node->led = leads;
-    if (node->reads_count > 0 && node->reads_follow && octo_raft_read_lost(&node->raft, step))
+    if (node->reads_count > 0 && node->reads_follow &&
+        (node->raft.withholds || octo_raft_read_lost(&node->raft, step)))
         reads_abandon(node, step);
     if (node->reads_count == 0 || !octo_node_readable(node))
         return;

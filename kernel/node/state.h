@@ -44,6 +44,8 @@ struct octo_upgrade {
     octo_time_ns poll_until;
     octo_time_ns wait_until; /* A new leader waits this long for its first poll; 0: it is over. */
     octo_index index;        /* This is the last VERSION entry that it appended in this term. */
+    octo_term sought_in;     /* In this term, it had no recorded version, */
+    octo_index first;        /* and found no VERSION entry before this index. */
     bool awaited;            /* It is waiting now. */
     bool yielded;            /* It has tried to hand over in this poll. */
     bool requested;          /* The rest is as in struct octo_node_versions. */

@@ -162,7 +162,7 @@ __attribute__((noinline)) static void leader_poll(struct octo_node *node, struct
         octo_raft_poll_below(raft, octo_machine_oldest(machine)) | (ahead ? poll.unversioned : 0);
     leader_yield(node, step, older);
     if (poll.silent == 0) {
-        if (!ahead || older == 0)
+        if (older == 0)
             upgrade->wait_until = 0;
         poll_conclude(node, step, &poll);
     }
@@ -171,12 +171,33 @@ __attribute__((noinline)) static void leader_poll(struct octo_node *node, struct
         (ahead && upgrade->wait_until != 0) || (upgrade->yielded && raft->transfer.to != 0);
 }
 
+/* Returns the version in force. A new leader may not have applied its first record yet. */
+static uint32_t version_in_force(struct octo_node *node)
+{
+    const struct octo_log *log = octo_wal_log(node->wal);
+    struct octo_upgrade *upgrade = &node->upgrade;
+    struct octo_entry entry;
+
+    if (node->version.recorded || node->raft.role != OCTO_ROLE_LEADER ||
+        octo_snapshots_restoring(node->snapshots))
+        return node->machine.version;
+    if (upgrade->sought_in != octo_wal_term(node->wal)) {
+        upgrade->sought_in = octo_wal_term(node->wal);
+        upgrade->first = node->applied + 1;
+    }
+    for (; octo_log_entry(log, upgrade->first, &entry); upgrade->first++) {
+        if (entry.kind == OCTO_ENTRY_VERSION)
+            return octo_get_u32(entry.command);
+    }
+    return node->machine.version;
+}
+
 void octo_node_versions_consider(struct octo_node *node, struct octo_step *step)
 {
     const struct octo_machine *machine = step->effects->machine;
     struct octo_raft *raft = &node->raft;
     const uint32_t oldest = octo_machine_oldest(machine);
-    const bool ahead = node->machine.version < oldest;
+    const bool ahead = version_in_force(node) < oldest;
 
     node->upgrade.awaited = false;
     if (raft->role != OCTO_ROLE_LEADER) {
@@ -186,9 +207,9 @@ void octo_node_versions_consider(struct octo_node *node, struct octo_step *step)
         upgrade_end(&node->upgrade, OCTO_ERR_NOT_LEADER, 0);
         return;
     }
-    const bool pending = !node->version.recorded || node->machine.version < machine->version;
+    const bool rises = node->machine.version < machine->version && !node->config.defers_upgrade;
     raft->withholds = false;
-    if (ahead || node->upgrade.requested || (pending && !node->config.defers_upgrade))
+    if (ahead || node->upgrade.requested || !node->version.recorded || rises)
         leader_poll(node, step, ahead);
 }
 

@@ -41,6 +41,15 @@ octo_time_ns octo_raft_time(const struct octo_raft *raft, octo_time_ns now)
     return octo_min_u64(raft->clock.time + passed, OCTO_WIRE_NUMBER_MAX);
 }
 
+octo_time_ns octo_raft_time_reached(const struct octo_raft *raft, octo_time_ns time)
+{
+    const struct octo_log_clock *clock = &raft->clock;
+    const octo_time_ns span = time - clock->time;
+
+    octo_assert(clock->runs && time >= clock->time);
+    return clock->at + span - octo_min_u64(span / (CATCH_UP + 1), clock->behind);
+}
+
 /* ---- What a node reports --------------------------------------------------------------------- */
 
 static octo_time_ns carried_time(const struct octo_raft *raft, octo_time_ns now)

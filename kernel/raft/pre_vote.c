@@ -3,6 +3,9 @@
  * A request changes only its sender's role. It changes no term and no vote on either node. */
 #include "kernel/raft/parts.h"
 
+/* A node remembers for this many of its election timeouts that its clock was fast. */
+static constexpr uint32_t FAST_TIMEOUTS = 4096;
+
 void octo_raft_pre_campaign(struct octo_raft *raft, struct octo_step *step)
 {
     const octo_term term = octo_raft_term(raft) + 1;
@@ -58,13 +61,22 @@ void octo_raft_pre_vote_request(struct octo_raft *raft, struct octo_step *step,
 
 /* This term's former leader has the longest log, and is silent for a timeout before it asks for
  * pre-votes. A refusal means that this timeout has not passed for the peer, so our clock is fast.
- * Without a backoff, this node would keep asking, and always be first when the peers time out. */
-static void refusal_count(struct octo_raft *raft, octo_term term)
+ * Without a backoff, this node would keep asking, and always be first when the peers time out.
+ *
+ * The next leader's commits end the backoff. A node that was refused twice therefore also counts
+ * the refusals after the terms of others. Otherwise two such nodes would take turns for ever. */
+static void refusal_count(struct octo_raft *raft, const struct octo_step *step, octo_term term)
 {
-    if (raft->too_soon || term == 0 || term != raft->led || term != octo_raft_term(raft))
+    if (raft->too_soon || term == 0 || term != octo_raft_term(raft) ||
+        (term != raft->led && step->now >= raft->fast_until))
         return;
     raft->too_soon = true;
     raft->in_vain++;
+    if (term != raft->led)
+        return;
+    if (raft->refused_in == term) /* One refusal may answer a delayed message. */
+        raft->fast_until = step->now + FAST_TIMEOUTS * raft->config->election_timeout_ns;
+    raft->refused_in = term;
 }
 
 void octo_raft_pre_vote_response(struct octo_raft *raft, struct octo_step *step,
@@ -84,7 +96,7 @@ void octo_raft_pre_vote_response(struct octo_raft *raft, struct octo_step *step,
         return;
     }
     if (!granted)
-        refusal_count(raft, message->term);
+        refusal_count(raft, step, message->term);
     if (octo_raft_tally(raft, step, message->from, message->term, granted))
         octo_raft_campaign(raft, step);
 }

@@ -216,6 +216,8 @@ struct octo_raft {
     octo_time_ns declines_to; /* It declines further transfers until this time, */
     uint64_t declines_for;    /* or until it has heard this many more heartbeats. */
     octo_term led;            /* the last term that it has led since its boot; 0: none */
+    octo_term refused_in;     /* the last such term in which it was refused a pre-vote */
+    octo_time_ns fast_until;  /* It takes its clock for fast until this time (pre_vote.c). */
     uint32_t awaited_by; /* These slots were refused a pre-vote during this election timeout. */
     uint32_t awaited_twice;
     bool too_soon;         /* PRE_CANDIDATE: this round was counted in in_vain */
@@ -423,6 +425,10 @@ uint32_t octo_raft_poll_below(const struct octo_raft *raft, uint32_t version);
 /* octo_raft_time returns the log time at `now`, which is a time on the node's clock. It returns 0
  * unless this node is a leader whose log time runs. */
 octo_time_ns octo_raft_time(const struct octo_raft *raft, octo_time_ns now);
+
+/* octo_raft_time_reached returns the first time on the node's clock at which octo_raft_time gives
+ * at least `time`. Log time must run, and must not have passed `time`. */
+octo_time_ns octo_raft_time_reached(const struct octo_raft *raft, octo_time_ns time);
 
 /* octo_raft_clock_judge tells a leader whether it can honour an absolute time. It returns OK,
  * CLOCK_SKEW, or NOT_READY while it asks its peers for their clocks. */
