@@ -252,6 +252,8 @@ static void measure(struct window *window, octo_time_ns now, const struct ticket
         target = octo_max_u64(target, start_target(window));
     }
     estimate_add(window, now, load_min(load, load_times(ticket->with, ticket->gain_max)));
+    if (latency >= span(window, SLOW))
+        window->slow_at = now;
     if (ticket->waited)
         window->waited_at = now;
     window->strained = window->strained || (ticket->waited && latency > target);
@@ -310,6 +312,7 @@ void window_leader_lost(struct window *window, octo_time_ns now)
     }
     const struct load limit = load_min(limit_of(window, now), load_max(sent, window->initial));
     estimate_add(window, now, (struct load){0});
+    window->slow_at = now;
     window->best[0] = window->best[1] = load_times(limit, ONE / BACKOFF);
     window->strained = true;
 }
@@ -390,15 +393,17 @@ void window_end(struct window *window, octo_time_ns now, const struct ticket *ti
         (void)probe_ended(window, now, ticket);
         /* Clients may have a shorter timeout of their own. This estimate matters only if no request
          * is answered. */
-        if (now - ticket->at >= span(window, 1))
+        if (now - ticket->at >= span(window, 1)) {
             estimate_add(window, now, load_for(ticket->with, 2, 1));
+            window->slow_at = now;
+        }
         break;
     }
 }
 
 bool window_saturated(const struct window *window, octo_time_ns now)
 {
-    return window->saturated && now - window->measured_at <= window->timeout_ns;
+    return window->saturated && now - window->slow_at <= window->timeout_ns;
 }
 
 uint64_t window_count(const struct window *window)

@@ -60,6 +60,7 @@ struct window {
     octo_time_ns slowest[2]; /* longest latencies of those periods */
     octo_time_ns period_at;
     octo_time_ns measured_at;
+    octo_time_ns slow_at; /* the last measurement that was not a fast answer */
     octo_time_ns answered_at, answered_ticket_at; /* times of the latest answer and its ticket */
 
     struct slow_start {

@@ -329,6 +329,17 @@ Test(admission, an_overload_does_not_return_after_an_idle_period)
     cr_assert_not(window_saturated(&window, now));
 }
 
+Test(admission, a_fast_answer_does_not_prolong_an_overload)
+{
+    struct window window;
+
+    window_init(&window, TIMEOUT, TIMEOUT, (struct load){24, 4096});
+    const octo_time_ns slow_at = request_time(&window, OCTO_SECOND, TIMEOUT / 2);
+    (void)request_time(&window, slow_at + TIMEOUT / 4 * 3, OCTO_MS);
+    cr_assert(window_saturated(&window, slow_at + TIMEOUT));
+    cr_assert_not(window_saturated(&window, slow_at + TIMEOUT + 1));
+}
+
 Test(admission, a_probe_that_is_answered_times_out_or_is_abandoned_reopens_the_window)
 {
     for (enum ending ending = ENDING_ANSWERED; ending <= ENDING_ABANDONED; ending++) {
