@@ -276,7 +276,7 @@ struct octo_oracles {
     bool time_begun;              /* the leader of `led` has appended an entry with a log time */
     /* for availability.c, in virtual time; 0: not checked */
     octo_time_ns sound_since;
-    uint32_t sound_leaders; /* leaders elected since sound_since */
+    uint32_t sound_leaders;     /* leaders elected since sound_since */
     uint32_t sound_leaders_max; /* 0: no majority has been declared sound */
     struct oracle_terms terms;
     struct oracle_changes members;
