@@ -327,6 +327,12 @@ Test(admission, an_overload_does_not_return_after_an_idle_period)
     cr_assert_not(window_saturated(&window, now));
     now = request_time(&window, now, OCTO_MS);
     cr_assert_not(window_saturated(&window, now));
+
+    struct ticket stalled = {.waited = false};
+    window_admit(&window, now, 10, &stalled);
+    now += TIMEOUT / 4;
+    window_end(&window, now, &stalled, ENDING_ANSWERED, 10);
+    cr_assert_not(window_saturated(&window, now), "one stall is no overload");
 }
 
 Test(admission, a_fast_answer_does_not_prolong_an_overload)
