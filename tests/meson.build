@@ -116,6 +116,7 @@ unit_tests = {
   'queue': sim,
   'raft': [hook, vfs],
   'raft_leader': [hook, vfs],
+  'versions': [hook, vfs],
   'reads': [hook, vfs],
   'record': [hook, kernel],
   'resp': [hook, server],
