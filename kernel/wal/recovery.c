@@ -183,9 +183,9 @@ static void log_owed(const struct octo_wal *wal, struct octo_position *watermark
 }
 
 /* A base record above the log's base means that the log continued from a snapshot that is now
- * missing. One at the current snapshot means that it continues from there after all. A boot that
- * has lost a snapshot writes a lower base, and a crash may keep that record but lose the marker
- * with the high-water mark. */
+ * missing. One that the current snapshot covers means that it continues from there after all. A
+ * boot that has lost a snapshot writes a lower base, and a crash may keep that record but lose the
+ * marker with the high-water mark. */
 static void base_found(struct octo_wal *wal, const struct octo_record *record)
 {
     const struct octo_position base = {
@@ -196,7 +196,8 @@ static void base_found(struct octo_wal *wal, const struct octo_record *record)
         return;
     if (base.index < wal->log.base.index)
         log_owed(wal, &wal->scan.watermark);
-    if (base.index == snapshot->index && base.chain == snapshot->chain)
+    if (base.index < snapshot->index ||
+        (base.index == snapshot->index && base.chain == snapshot->chain))
         octo_log_reset(&wal->log, snapshot);
     else if (base.index > wal->log.base.index)
         octo_log_reset(&wal->log, &base);
