@@ -66,7 +66,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	print the last ten lines of each program.
 
 *--seed* _N_
-	Run this seed: 0 to 18446744073709551615. The default is 1.
+	Run this seed: 0 to 18446744073709551615. The default is 1. For programs, seed 0 is the run without
+	faults with which *--findings* begins.
 
 *--seeds* _A..B_
 	Run every seed from _A_ to _B_ inclusive, and stop at the first
@@ -85,8 +86,9 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	With *--for* or *--seeds*: search on all cores, tell the failures apart, minimize each, and
 	keep a plan, a diagram and a bug report for each defect in _FOLDER_. The same command continues, and first
 	verifies the defects if the programs have changed. The status is 1 while one is open, and 4 while
-	one is not verified as fixed, unless it is known.
-	In JSON, only the summary is printed, with the list in _defects_. See docs/searching.md.
+	one is not verified as fixed, unless it is known. It is also 4 if an action or an operation has never succeeded.
+	In JSON, only the summary is printed, with the list in _defects_, what no run has tested in _not_tested_, and the
+	counts _step_runs_ and _cheap_runs_. See docs/searching.md.
 
 *--junit* _FILE_++
 *--markdown* _FILE_++

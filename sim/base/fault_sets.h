@@ -15,6 +15,11 @@ typedef uint64_t fault_set;
 #define FAULT_SET_LAST  (FAULT_SET(LAST_SIGTERM) | FAULT_SET(LAST_KILL) | FAULT_SET(LAST_POWER_LOSS))
 #define FAULT_SET_BYTES 1024u /* for the words or the text of any set */
 
+/* These mostly change the timing, so a plan often keeps one by chance. */
+#define FAULT_SET_TIMING                                                                     \
+    (FAULT_SET(MESSAGE) | FAULT_SET(CLOCK_SKEW) | FAULT_SET(SLOW_DISK) | FAULT_SET(THREAD) | \
+     FAULT_SET(DELAY))
+
 static inline fault_set fault_set_of(enum fault_class which)
 {
     return which != FAULT_CLASS_NONE ? (fault_set)1 << which : 0;

@@ -42,6 +42,11 @@ bool coverage_open(void);
 void coverage_close(void);
 bool coverage_is_open(void);
 
+/* After coverage_limit, this process and its later forks measure only functions, and only in files
+ * of up to `file_bytes`. coverage_file_limit returns that, or 0 if there is no limit. */
+void coverage_limit(uint64_t file_bytes);
+uint64_t coverage_file_limit(void);
+
 /* coverage_images returns the descriptor of a file for the tracer's copies of code, or -1. A fork
  * that runs seeds beside others first calls coverage_images_renew, to get an empty one. */
 int coverage_images(void);

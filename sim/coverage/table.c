@@ -15,6 +15,7 @@ static struct {
 } * shared;
 
 static int images = -1;
+static uint64_t file_limit;
 
 bool coverage_open(void)
 {
@@ -37,6 +38,16 @@ void coverage_close(void)
 bool coverage_is_open(void)
 {
     return shared != NULL;
+}
+
+void coverage_limit(uint64_t file_bytes)
+{
+    file_limit = file_bytes;
+}
+
+uint64_t coverage_file_limit(void)
+{
+    return file_limit;
 }
 
 int coverage_images(void)

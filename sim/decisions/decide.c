@@ -264,7 +264,8 @@ __attribute__((noinline)) bool world_chance_planned(struct octo_world *world,
         injects = !line->none;
     } else if (!needs_line(world, key)) {
         *bits = seeded_bits(world, key);
-        injects = (forced && !plan_calm(world)) || octo_strikes(*bits, ppm);
+        injects =
+            (forced && !plan_calm(world)) || (octo_strikes(*bits, ppm) && !world->draws_no_fault);
     }
     if (injects && world->options.host == OCTO_SIM_HOST_PROGRAMS)
         injects = is_admitted(world, key, line == NULL);
@@ -290,7 +291,7 @@ enum plan_answer world_planned(struct octo_world *world, const struct octo_key *
         *fault = line->fault;
         return line->none ? PLAN_NOTHING : PLAN_INJECTS;
     }
-    if (needs_line(world, key))
+    if (needs_line(world, key) || world->draws_no_fault)
         return PLAN_NOTHING;
     *bits = seeded_bits(world, key);
     return PLAN_SILENT;

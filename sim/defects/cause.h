@@ -13,11 +13,6 @@ constexpr uint32_t CAUSE_PLACES_MAX = 24;
 constexpr uint32_t CAUSE_TEXT_BYTES = 768;
 constexpr uint32_t PLACE_TEXT_BYTES = TRIGGER_TEXT_BYTES + 40;
 
-/* These mostly change the timing, so a plan often keeps one by chance. */
-#define FAULT_SET_TIMING                                                                     \
-    (FAULT_SET(MESSAGE) | FAULT_SET(CLOCK_SKEW) | FAULT_SET(SLOW_DISK) | FAULT_SET(THREAD) | \
-     FAULT_SET(DELAY))
-
 /* A file operation that a fault has hit. For a state machine, it is the kind of command at which
  * that has failed, or the last other kind before a read whose answer is wrong. */
 struct place {

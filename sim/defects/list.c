@@ -82,6 +82,7 @@ static void contents_free(struct defect_list *list)
     keys_clear(&list->dismissed);
     keys_clear(&list->merged);
     keys_clear(&list->fork.inherited);
+    evidence_clear(&list->evidence);
 }
 
 void list_baseline_set(struct defect_list *list, struct defect_list *baseline)
@@ -102,7 +103,8 @@ void list_free(struct defect_list *list)
 
 uint64_t failure_id(const struct failure *failure)
 {
-    const uint64_t parts[] = {failure->seed, failure->plan, failure->run.fault_count};
+    const uint64_t parts[] = {failure->seed + failure->steering.step, failure->plan,
+                              failure->run.fault_count};
 
     return octo_hash(failure->run.symptom, strlen(failure->run.symptom),
                      octo_hash(parts, sizeof parts, 0));

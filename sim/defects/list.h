@@ -12,7 +12,7 @@
 #define OCTO_SIM_DEFECTS_LIST_H
 
 #include "sim/defects/cause.h"
-#include "sim/defects/keys.h"
+#include "sim/defects/evidence.h"
 #include "sim/defects/life.h"
 #include "sim/plan/avoidance.h"
 #include "sim/scenario/shard.h"
@@ -30,6 +30,8 @@ constexpr uint32_t DEFECT_AIMED_SEEDS = 64; /* See `through`. */
 struct steering {
     fault_set classes;
     uint64_t rules;
+    bool is_brief; /* These two are as in struct omission. */
+    uint64_t step;
 };
 
 struct failure {
@@ -169,6 +171,7 @@ struct defect_list {
         struct keys inherited;    /* its defects and failures */
     } fork;
     struct shard shard; /* Its `count` is 0 if the list has all seeds. */
+    struct evidence evidence;
     /* The rest is about this command, and is not stored. */
     struct defect_list *baseline; /* to which "new" refers, or NULL; the list owns it */
     bool only_new;

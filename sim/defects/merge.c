@@ -87,6 +87,36 @@ static uint64_t runs_join(const struct merge *merge, bool undecided)
     return octo_max_u64(apart, inherited) + added;
 }
 
+/* A fork has searched with newer programs than the list. If forks differ, the merge must not be
+ * greener than any of them. */
+static int evidence_order(const struct merge *merge, const struct source *a, const struct source *b)
+{
+    const struct evidence *const left = &a->list->evidence, *const right = &b->list->evidence;
+
+    return ORDER_BY(order(is_fork(merge, a), is_fork(merge, b)),
+                    order(evidence_lack(left) != nullptr, evidence_lack(right) != nullptr),
+                    order(left->count > 0, right->count > 0),
+                    order(left->programs, right->programs));
+}
+
+/* Without a reference run, only the forks of one merge are taken to have had the same programs. */
+static void evidence_merge(struct merge *merge)
+{
+    const struct source *const end = merge->sources + merge->source_count;
+    const struct source *best = merge->sources;
+    struct evidence *const evidence = &merge->list->evidence;
+
+    for (const struct source *one = best + 1; one < end; one++)
+        best = evidence_order(merge, one, best) > 0 ? one : best;
+    evidence_clear(evidence);
+    evidence->programs = best->list->evidence.programs;
+    for (const struct source *one = merge->sources; one < end; one++) {
+        if (one->list->evidence.programs == evidence->programs &&
+            (evidence->programs != 0 || is_fork(merge, one) == is_fork(merge, best)))
+            evidence_join(evidence, &one->list->evidence);
+    }
+}
+
 /* The next search begins after the last seed of any list, so it skips what slower shards have left.
  */
 static void searches_join(struct merge *merge)
@@ -392,6 +422,7 @@ struct merge_copies list_merge(struct defect_list *list, const struct defect_lis
     sources_choose(&merge, others, count);
     if (merge.source_count > 1) {
         list_entries_clear(list);
+        evidence_merge(&merge);
         searches_join(&merge);
         waiters_collect(&merge);
         merge_group(&merge);

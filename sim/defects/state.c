@@ -25,6 +25,7 @@ enum field_type {
     FIELD_CLASSES,
     FIELD_PLACES,
     FIELD_KEYS,
+    FIELD_EVIDENCE, /* a line for each item: KIND DUE DONE WEIGHT NAME */
 };
 
 struct field {
@@ -63,6 +64,8 @@ static const struct field list_fields[] = {
     {"failed", FIELD_FLAG, AT(defect_list, fork.has_failed), NULL, "fork"},
     {"unmet", FIELD_FLAG, AT(defect_list, fork.is_unmet), NULL, "fork"},
     {"inherited", FIELD_KEYS, AT(defect_list, fork.inherited), NULL, ""},
+    {"tested-programs", FIELD_NUMBER, AT(defect_list, evidence.programs), NULL, ""},
+    {"tested", FIELD_EVIDENCE, AT(defect_list, evidence), evidence_kinds, ""},
     {.key = NULL},
 };
 
@@ -122,6 +125,8 @@ static const struct field failure_fields[] = {
     {"plan", FIELD_NUMBER, AT(failure, plan), NULL, NULL},
     {"left-out", FIELD_CLASSES, AT(failure, steering.classes), NULL, NULL},
     {"rules", FIELD_NUMBER, AT(failure, steering.rules), NULL, NULL},
+    {"brief", FIELD_FLAG, AT(failure, steering.is_brief), NULL, ""},
+    {"step", FIELD_NUMBER, AT(failure, steering.step), NULL, ""},
     {"signature", FIELD_TEXT, AT(failure, signature), NULL, NULL},
     {"why", FIELD_TEXT, AT(failure, why), NULL, NULL},
     {"symptom", FIELD_TEXT, AT(failure, run.symptom), NULL, NULL},
@@ -147,11 +152,23 @@ static uint64_t number_of(const struct field *field, const void *value)
 
 static bool is_blank(const struct field *field, const void *value)
 {
-    return field->type == FIELD_NUMBER    ? field->line != nullptr && number_of(field, value) == 0
-           : field->type == FIELD_KEYS    ? ((const struct keys *)value)->count == 0
-           : field->type == FIELD_CLASSES ? false
-           : field->type == FIELD_PLACES  ? ((const struct cause *)value)->place_count == 0
-                                          : *(const char *)value == 0;
+    return field->type == FIELD_NUMBER     ? field->line != nullptr && number_of(field, value) == 0
+           : field->type == FIELD_KEYS     ? ((const struct keys *)value)->count == 0
+           : field->type == FIELD_EVIDENCE ? ((const struct evidence *)value)->count == 0
+           : field->type == FIELD_CLASSES  ? false
+           : field->type == FIELD_PLACES   ? ((const struct cause *)value)->place_count == 0
+                                           : *(const char *)value == 0;
+}
+
+static void evidence_write(const struct field *field, const struct evidence *evidence, FILE *out)
+{
+    for (size_t i = 0; i < evidence->count; i++) {
+        const struct evidence_item *const item = &evidence->items[i];
+        fprintf(out, i > 0 ? "\n%s " : "%.0s", field->key);
+        fprintf(out, "%s %" PRIu64 " %" PRIu64 " %" PRIu64 " ", field->words[item->kind], item->due,
+                item->done, item->weight);
+        text_write(item->name, out);
+    }
 }
 
 static void value_write(const struct field *field, const void *value, FILE *out)
@@ -183,6 +200,9 @@ static void value_write(const struct field *field, const void *value, FILE *out)
     case FIELD_KEYS:
         for (size_t i = 0; i < ((const struct keys *)value)->count; i++)
             fprintf(out, "%s%" PRIu64, i > 0 ? " " : "", ((const struct keys *)value)->at[i]);
+        break;
+    case FIELD_EVIDENCE:
+        evidence_write(field, value, out);
         break;
     }
 }
@@ -252,6 +272,26 @@ static bool word_read(const char *const *words, const char *text, uint8_t *index
     return words[*index] != NULL;
 }
 
+static bool evidence_read(const struct field *field, char *text, struct evidence *evidence)
+{
+    struct evidence_item item = {};
+    uint64_t *const numbers[] = {&item.due, &item.done, &item.weight};
+    uint8_t kind;
+
+    if (!word_read(field->words, strsep(&text, " "), &kind))
+        return false;
+    item.kind = kind;
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        if (text == nullptr || !command_number(strsep(&text, " "), 0, UINT32_MAX, numbers[i]))
+            return false;
+    }
+    if (text == nullptr ||
+        (size_t)snprintf(item.name, sizeof item.name, "%s", text) >= sizeof item.name)
+        return false;
+    evidence_note(evidence, &item);
+    return true;
+}
+
 static bool value_read(const struct field *field, char *text, void *value)
 {
     struct place place;
@@ -286,6 +326,8 @@ static bool value_read(const struct field *field, char *text, void *value)
         return (size_t)snprintf(value, field->size, "%s", text) < field->size;
     case FIELD_CLASSES:
         return fault_set_parse(text, value);
+    case FIELD_EVIDENCE:
+        return evidence_read(field, text, value);
     }
     return false;
 }

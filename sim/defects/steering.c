@@ -67,7 +67,7 @@ static struct steering with_last_restart(struct steering steering)
  * reason, all guesses share one draw. */
 struct steering list_steer(const struct defect_list *list, uint64_t seed)
 {
-    struct steering steering = {0, 0};
+    struct steering steering = {};
 
     for (size_t i = 0; i < list->count && octo_mix(seed) % PLAIN_EVERY != 0; i++) {
         const struct defect *const defect = list->defects[i];
@@ -94,7 +94,7 @@ struct steering list_steer(const struct defect_list *list, uint64_t seed)
 /* Only a rule about losses at other files is sure to leave the way to the subject open. */
 struct steering list_steer_around(const struct defect_list *list, const struct defect *subject)
 {
-    struct steering steering = {0, 0};
+    struct steering steering = {};
 
     for (size_t i = 0; i < list->count; i++) {
         const struct defect *const defect = list->defects[i];
@@ -165,6 +165,8 @@ const char *list_left_out(const struct defect_list *list, const struct defect *d
 void list_omission(const struct defect_list *list, struct steering steering, struct omission *out)
 {
     out->classes = steering.classes;
+    out->is_brief = steering.is_brief;
+    out->step = steering.step;
     out->rule_count = 0;
     for (size_t i = 0; i < list->count && out->rule_count < OMISSION_RULES_MAX; i++) {
         const struct defect *const defect = list->defects[i];

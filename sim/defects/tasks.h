@@ -8,7 +8,8 @@
 
 enum task_kind {
     TASK_SEED = 1,
-    TASK_AIM, /* a seed that aims at a verified defect */
+    TASK_REFERENCE, /* the reference run, or with a step in its steering a step run */
+    TASK_AIM,       /* a seed that aims at a verified defect */
     /* These leave a plan with its story, and a diagram, in the worker's files. */
     TASK_RECORD,  /* a failure as it is */
     TASK_EXAMINE, /* finds the classes of fault that it needs, and goes on to a plan with a rate */
@@ -129,7 +130,7 @@ bool task_is_listed(const struct task *task, const struct cause *cause);
 /* task_may_replace_plan says whether its defect may get a plan that a task has saved on its way. */
 bool task_may_replace_plan(const struct task *task, const struct defect *defect);
 
-/* results_take applies the report of any task but TASK_SEED and TASK_AIM. The failures of those two
+/* results_take applies the report of any task after TASK_AIM. The failures of the others
  * go to list_take, and results_aimed then counts an aimed seed. All three need results_settle
  * afterwards, and so does a list that has begun. */
 void results_take(struct defect_list *list, const struct defect_store *store,

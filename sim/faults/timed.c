@@ -34,6 +34,13 @@ bool timed_is_due(const struct octo_world *world)
     return next_due(world) == world->now;
 }
 
+octo_time_ns timed_next_ns(const struct octo_world *world)
+{
+    const struct plan_entry *const entry = entry_next(world);
+
+    return entry != nullptr ? plan_shifted(world->plan, entry->line.at_ns) : OCTO_NEVER;
+}
+
 static bool timed_item(const struct octo_world *world, struct octo_item *item)
 {
     const struct plan_entry *const entry = entry_next(world);

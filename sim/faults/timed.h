@@ -15,8 +15,10 @@
 
 #define WAIT_PATIENCE_NS (10 * OCTO_SECOND) /* A trigger may be this late. */
 
-/* timed_is_due says whether a line is due now. */
+/* timed_is_due says whether a line is due now. timed_next_ns returns the time that the next one
+ * states, on the run's clock, or OCTO_NEVER. */
 bool timed_is_due(const struct octo_world *world);
+octo_time_ns timed_next_ns(const struct octo_world *world);
 
 /* timed_name_fits says whether a node may get a name: they have the same role and targets. */
 bool timed_name_fits(const struct octo_world *world, uint64_t name, octo_node_id id);

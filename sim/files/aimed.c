@@ -94,8 +94,11 @@ static enum io_fault fault_decide(struct fs_volume *volume, const struct fs_site
     uint64_t bits;
 
     SURVEY_TELL(world, may_fail, world->now, &key, site->faults);
-    const uint32_t ppm = site_chance(volume, &drawn, &due);
-    if (!world_chance(world, &key, ppm, due, &bits)) {
+    const uint32_t ppm = volume->error_guide != nullptr ? site_chance(volume, &drawn, &due) : 0;
+    const uint32_t stepped =
+        world->is_reference ? world->engine->injector->step_faults(volume, site) : 0;
+    drawn.faults = stepped != 0 ? stepped : drawn.faults;
+    if (!world_chance(world, &key, ppm, due || stepped != 0, &bits)) {
         volume->passed.key = key;
         volume->passed.faults = site->faults;
         return IO_FAULTS;
@@ -111,7 +114,8 @@ static enum io_fault fault_decide(struct fs_volume *volume, const struct fs_site
     if (fault >= IO_KILL)
         return fault;
     SURVEY_TELL(world, failed, site->detail, site->path);
-    const bool repeats = world->plan == NULL || !plan_calm(world) || plan_branched(world);
+    const bool repeats =
+        stepped == 0 && (world->plan == NULL || !plan_calm(world) || plan_branched(world));
     volume->lasting = fault;
     volume->lasting_count =
         (uint32_t)world_value(world, VALUE_OPERATIONS, repeats ? counts[octo_mix(~bits) % 8] : 1) -
@@ -124,7 +128,7 @@ enum io_fault simfs_fault_at(struct fs_volume *volume, const struct fs_site *sit
 {
     struct octo_world *const world = volume->world;
 
-    if (volume->error_guide == NULL)
+    if (!simfs_aims_faults(volume))
         return IO_FAULTS;
     enum io_fault fault = lasting_at(volume, site);
     if (fault == IO_FAULTS && !world_faults_off(world) &&

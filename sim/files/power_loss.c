@@ -77,11 +77,14 @@ static bool crashes_after(const struct fs_volume *volume, uint32_t detail, uint6
     const bool syncs = detail == OCTO_DISK_SYNC || detail == OCTO_DISK_DIR_SYNC ||
                        detail == FS_DETAIL + OCTO_FS_DATASYNC;
 
-    return volume->guide != NULL && bits / 2 % 4 != 0 ? !syncs : (bits & 1) != 0;
+    return volume->world->draws_no_fault || (volume->guide != NULL && bits / 2 % 4 != 0)
+               ? !syncs
+               : (bits & 1) != 0;
 }
 
-bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
-                   struct fs_crash *crash)
+/* `site` is that of an operation which can be a step, or NULL. */
+static bool crash_decide(struct fs_volume *volume, uint32_t detail, const char *path,
+                         const struct fs_site *site, struct fs_crash *crash)
 {
     struct octo_world *const world = volume->world;
     uint64_t bits;
@@ -91,7 +94,9 @@ bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
         return false;
     const struct octo_key key = simfs_key(volume, OCTO_DECIDE_CRASH_AT_IO, detail, path);
     survey_tell(world, &key, 0);
-    const bool due = vacuous_fault_due(world, OCTO_FAULT_CRASH_AT_IO, key.actor);
+    const bool due = world->is_reference
+                         ? site != nullptr && world->engine->injector->step_cuts_power(volume, site)
+                         : vacuous_fault_due(world, OCTO_FAULT_CRASH_AT_IO, key.actor);
     const uint32_t ppm = crash_ppm(volume, detail, path);
     if (may_veto(volume, OCTO_FAULT_CRASH_AT_IO) && seed_decides(world, &key, &bits) &&
         (due || octo_strikes(bits, ppm)) && volume->veto->crash(volume, detail, path))
@@ -106,6 +111,12 @@ bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
     return true;
 }
 
+bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
+                   struct fs_crash *crash)
+{
+    return crash_decide(volume, detail, path, nullptr, crash);
+}
+
 bool simfs_crashes_at(struct fs_volume *volume, const struct fs_operation *operation,
                       struct fs_crash *crash)
 {
@@ -113,9 +124,10 @@ bool simfs_crashes_at(struct fs_volume *volume, const struct fs_operation *opera
     const uint8_t op = simfs_disk_op(request);
     struct text_line line;
 
-    if (op == OCTO_DISK_NONE || op == OCTO_DISK_READ ||
-        !simfs_crashes(volume, simfs_crash_detail((uint8_t)(FS_DETAIL + request->op)),
-                       simfs_path(operation), crash))
+    if (op == OCTO_DISK_NONE || op == OCTO_DISK_READ)
+        return false;
+    const struct fs_site site = {.detail = FS_DETAIL + request->op, .path = simfs_path(operation)};
+    if (!crash_decide(volume, simfs_crash_detail((uint8_t)site.detail), site.path, &site, crash))
         return false;
     if (crash->after) {
         crash->result = simfs_perform(volume, operation, UINT64_MAX);
@@ -288,7 +300,8 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
 
     survey_tell(world, &key, outcomes);
     change->cause = FS_CHOSEN;
-    const bool spared = is_spared(judge, &key, change, outcomes);
+    const bool spared = is_spared(judge, &key, change, outcomes) ||
+                        (judge->volume->keeps_names && simfs_changes_name(change));
     if (world_chance(world, &key, keep_ppm_of(judge, change), spared, &bits)) {
         change->outcome = survivor_decide(
             judge, change, spared ? FS_WHOLE : damage_draw(judge, outcomes, bits), bits);

@@ -39,6 +39,7 @@ struct fs_volume {
      * Power losses then also favour the outcomes that need the fewest tries. */
     uint32_t (*guide)(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm);
     bool tears; /* With a guide, power losses damage every unsynced write that they can. */
+    bool keeps_names;           /* Power losses keep every change of a name. */
     const struct fs_veto *veto; /* may be NULL */
     /* If this is set, it hears of each file that a power loss or rot has harmed. */
     void (*harmed)(struct fs_volume *volume, enum octo_fault fault, const char *path);
@@ -120,8 +121,13 @@ uint64_t simfs_part_of(const struct fs_volume *volume, const struct fs_operation
 /* simfs_site_of describes an operation that changes or syncs something. */
 struct fs_site simfs_site_of(struct fs_volume *volume, const struct fs_operation *operation);
 
+static inline bool simfs_aims_faults(const struct fs_volume *volume)
+{
+    return volume->error_guide != nullptr || volume->world->is_reference;
+}
+
 /* simfs_fault_at decides the fault at a site, and counts it if it is an error. It returns
- * IO_FAULTS if there is none, as always without an `error_guide`. */
+ * IO_FAULTS if there is none, as always without simfs_aims_faults. */
 enum io_fault simfs_fault_at(struct fs_volume *volume, const struct fs_site *site);
 
 /* simfs_rate_ask asks the host's disk whether a change or a sync fails at the uniform rate. If a

@@ -45,7 +45,9 @@ static enum sim_exit conclude(struct findings *findings)
     else
         report_list(findings, program->out);
     search.found[FOUND_FAILURE] = list->has_other_failure || list_gate(list, GATE_FAILS) > 0;
-    search.found[FOUND_UNDECIDED] |= sums->runs == 0 || has_unverified;
+    search.found[FOUND_UNDECIDED] |= sums->runs == 0 || has_unverified ||
+                                     findings->doubt_count > 0 ||
+                                     evidence_lack(&list->evidence) != nullptr;
     /* The checks of the defects may have left the search no time for a rare fault. */
     search.found[FOUND_UNMET] &= !has_unverified;
     if (findings->folder.has_failed)
@@ -128,7 +130,8 @@ static enum sim_exit edit_conclude(struct findings *findings)
         (arguments->fail_on_warning && report_warns(list)))
         return SIM_EXIT_BROKEN;
     return list_gate(list, GATE_UNVERIFIED) > 0 || findings->folder.has_stray ||
-                   findings->folder.missing > 0 || findings->folder.doubt != nullptr
+                   findings->folder.missing > 0 || findings->folder.doubt != nullptr ||
+                   evidence_lack(&list->evidence) != nullptr
                ? SIM_EXIT_UNDECIDED
                : SIM_EXIT_OK;
 }

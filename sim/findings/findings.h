@@ -3,6 +3,7 @@
  *
  * - sim/defects/ makes all decisions: what a defect is, its state, and which task comes next.
  * - findings.c is the command, and loop.c gives those tasks to the workers of task.h.
+ * - runs.c and tested.c note what each run of the search has shown, and what it has tested.
  * - entries.c and folder.c read and write the folder, and copies.c reads those of other lists.
  * - report.c and page.c put the list into words, and listing.c and outputs.c into CI's formats. */
 #ifndef OCTO_SIM_FINDINGS_FINDINGS_H

@@ -68,6 +68,8 @@ static uint64_t *account_of(struct findings *findings, enum task_kind kind)
 {
     if (kind == TASK_SEED)
         return &findings->searched_ns;
+    if (kind == TASK_REFERENCE)
+        return &findings->stepped_ns;
     return kind == TASK_AIM || kind >= TASK_REPLAY ? &findings->verified_ns
                                                    : &findings->minimized_ns;
 }
@@ -125,6 +127,61 @@ static void seed_choose(struct loop *loop, struct seat *seat)
     seat->assignment.task = (struct task){TASK_SEED, .seed = seed};
     if (!is_linked(loop->findings)) /* See rerun_prepare. */
         seat->assignment.task.steering = list_steer(list, seed);
+}
+
+/* Without a limit of time, the list must not depend on the clock, so each run costs 1. */
+static enum turn turn_choose(const struct loop *loop, bool has_step)
+{
+    const struct findings *const findings = loop->findings;
+    const struct tested *const tested = &findings->tested;
+    const bool is_timed = loop->ends_ns != 0;
+    uint64_t costs[TURNS] = {[TURN_SEED] = findings->sums.runs, [TURN_STEP] = tested->step_runs};
+
+    if (is_timed) {
+        costs[TURN_SEED] = findings->searched_ns - tested->cheap_ns;
+        costs[TURN_STEP] = findings->stepped_ns;
+        costs[TURN_CHEAP] = tested->cheap_ns;
+    }
+    for (const struct seat *seat = loop->seats; seat < loop->seats + loop->jobs; seat++) {
+        const struct task *const task = &seat->assignment.task;
+        if (task->kind == TASK_SEED || task->kind == TASK_REFERENCE)
+            costs[task->kind == TASK_REFERENCE ? TURN_STEP
+                  : task->steering.is_brief    ? TURN_CHEAP
+                                               : TURN_SEED] +=
+                is_timed ? sim_clock_ns() - seat->began_ns : 1;
+    }
+    return turn_next(
+        costs, (const bool[TURNS]){[TURN_STEP] = has_step, [TURN_CHEAP] = tested->costly != 0});
+}
+
+/* Chooses the next run of the search. False: the seeds of a new list wait for the reference run, so
+ * that its failure is the first entry. */
+static bool run_choose(struct loop *loop, struct seat *seat)
+{
+    const struct defect_list *const list = &loop->findings->list;
+    struct tested *const tested = &loop->findings->tested;
+    struct task *const task = &seat->assignment.task;
+
+    if (tested->reference == REFERENCE_DUE) {
+        tested->reference = REFERENCE_RUNS;
+        *task = (struct task){.kind = TASK_REFERENCE};
+        return true;
+    }
+    if (tested->reference == REFERENCE_RUNS && list->runs == 0)
+        return false;
+    const uint64_t step = tested->reference == REFERENCE_ENDED
+                              ? evidence_next_step(&list->evidence, &list->shard, &tested->begun)
+                              : 0;
+    const enum turn turn = turn_choose(loop, step != 0);
+    if (turn == TURN_STEP) {
+        (void)keys_add(&tested->begun, step);
+        *task = (struct task){TASK_REFERENCE, .steering = {.step = step}};
+        return true;
+    }
+    seed_choose(loop, seat);
+    task->steering.classes |= turn == TURN_CHEAP ? tested->costly : 0;
+    task->steering.is_brief = turn == TURN_CHEAP;
+    return true;
 }
 
 /* The next command begins with the lowest seed that has not ended, so that it skips none. */
@@ -202,7 +259,7 @@ static const struct task_result *result_of(const struct loop *loop, const struct
 /* A seed that passes changes only the counts. */
 static void changes_settle(struct loop *loop, const struct task *task, const struct run_result *run)
 {
-    if (task->kind == TASK_SEED && run_status(run) == SIM_EXIT_OK)
+    if (task->kind <= TASK_REFERENCE && run_status(run) == SIM_EXIT_OK)
         return;
     results_settle(&loop->findings->list, &loop->store);
     entries_publish(loop->findings, false);
@@ -277,9 +334,13 @@ static enum search_answer take(void *context, const struct search_run *run)
     *account_of(findings, task->kind) += took_ns;
     schedule_task_ends(&findings->list, task, result->report.ending == TASK_OUT_OF_TIME, took_ns);
     findings->worker = assignment->worker;
-    const bool is_explained = task->kind <= TASK_AIM && failures_take(findings, task, result);
+    findings->tested.cheap_ns += task->kind == TASK_SEED && task->steering.is_brief ? took_ns : 0;
+    const bool is_explained = (task->kind == TASK_SEED || task->kind == TASK_AIM) &&
+                              failures_take(findings, task, result);
     if (task->kind == TASK_SEED)
         seed_count(findings, &result->run, task->steering);
+    else if (task->kind == TASK_REFERENCE)
+        reference_count(findings, task, result);
     else if (task->kind == TASK_AIM)
         results_aimed(&findings->list, task, run_status(&result->run) != SIM_EXIT_UNDECIDED);
     else
@@ -331,7 +392,7 @@ static void progress_show(struct loop *loop)
         octo_text_add(&out, ", %" PRIu64 " s left",
                       sim_time_left_ns(findings->program) / (uint64_t)OCTO_SECOND);
     for (const struct seat *seat = loop->seats; seat < loop->seats + loop->jobs; seat++) {
-        if (seat->assignment.task.kind > TASK_SEED && seat->assignment.task.kind != TASK_KNOWN)
+        if (seat->assignment.task.kind > TASK_REFERENCE && seat->assignment.task.kind != TASK_KNOWN)
             octo_text_add(&out, ", %s %" PRIu64,
                           account_of(findings, seat->assignment.task.kind) == &findings->verified_ns
                               ? "verifying"
@@ -458,10 +519,12 @@ static struct schedule schedule_of(const struct loop *loop)
     const uint64_t for_ns = findings->program->arguments.for_ns;
     const uint64_t passed_ns = sim_clock_ns() - findings->program->began_ns;
     const uint64_t used_ns = octo_min_u64(for_ns, passed_ns);
+    const uint64_t seeds_ns = spent_ns(loop, TASK_SEED); /* While this is 0, a seed has to run. */
 
     return (struct schedule){.for_ns = for_ns,
                              .left_ns = for_ns != 0 ? for_ns - used_ns : UINT64_MAX,
-                             .searched_ns = spent_ns(loop, TASK_SEED),
+                             .searched_ns =
+                                 seeds_ns != 0 ? seeds_ns + spent_ns(loop, TASK_REFERENCE) : 0,
                              .minimized_ns = spent_ns(loop, TASK_SHRINK),
                              .run_ns = findings->searched_ns / octo_max_u64(findings->sums.runs, 1),
                              .jobs = loop->jobs,
@@ -485,8 +548,8 @@ static bool task_start(struct loop *loop, struct seat *seat)
             return false;
         if (answer == SCHEDULE_WAIT || (answer == SCHEDULE_SEED && loop->is_feeding))
             continue;
-        if (answer == SCHEDULE_SEED)
-            seed_choose(loop, seat);
+        if (answer == SCHEDULE_SEED && !run_choose(loop, seat))
+            return false;
         assignment_complete(loop, &seat->assignment);
         seat_start(loop, seat);
         return true;
@@ -557,6 +620,8 @@ static bool loop_work(struct loop *loop)
         settings.queue = 1;
         loop->ends_ns = for_ns != 0 ? program->began_ns + for_ns : 0;
     }
+    for (uint32_t i = 0; i < feed->list_count; i++)
+        tested_begin(feed->lists[i], loop->seeds_left > 0);
     if ((loop->search = search_open(&settings)) == nullptr)
         return false;
     loop->jobs = settings.jobs;
@@ -567,6 +632,8 @@ static bool loop_work(struct loop *loop)
         tasks_run(loop);
     search_close(loop->search);
     plans_follow(loop);
+    for (uint32_t i = 0; i < feed->list_count; i++)
+        tested_end(feed->lists[i]);
     verify_seeds_destroy(loop->verified);
     free(loop->seats);
     return true;

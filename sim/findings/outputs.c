@@ -146,6 +146,7 @@ static void trouble_write(const struct findings *findings, enum sim_exit status,
                           struct octo_text *out)
 {
     const struct sim_sums *const sums = &findings->sums;
+    const struct evidence_item *const lack = evidence_lack(&findings->list.evidence);
 
     if (sums->interrupted)
         octo_text_add(out, "the command was interrupted");
@@ -163,6 +164,9 @@ static void trouble_write(const struct findings *findings, enum sim_exit status,
         octo_text_add(out, "a shard is missing");
     else if (status == SIM_EXIT_UNDECIDED && findings->folder.doubt != nullptr)
         octo_text_add(out, "%s", findings->folder.doubt);
+    else if (status == SIM_EXIT_UNDECIDED && lack != nullptr)
+        octo_text_add(out, "the %s '%s' has never succeeded, and fails even without faults",
+                      evidence_kinds[lack->kind], lack->name);
     else if (status == SIM_EXIT_UNDECIDED && findings->folder.has_stray)
         octo_text_add(out, "the folder has a plan that the list lacks");
     else

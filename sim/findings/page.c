@@ -172,6 +172,16 @@ static void defects_write(const struct findings *findings, bool new_first,
     free(ranked);
 }
 
+static void gaps_write(const struct gaps *gaps, FILE *out)
+{
+    if (gaps == nullptr)
+        return;
+    fprintf(out, "<section><h2>Not tested</h2>%s", gaps->count == 0 ? "<p>" TESTED_NO_GAP "." : "");
+    for (size_t i = 0; i < gaps->count; i++)
+        element_write(out, "<p>&ndash; ", gaps->texts[i], "\n");
+    fputs("</section>\n", out);
+}
+
 void page_write(const struct findings *findings, FILE *out)
 {
     const struct defect_list *const list = &findings->list;
@@ -197,6 +207,7 @@ void page_write(const struct findings *findings, FILE *out)
               "that failed this way.</p>\n",
               out);
     }
+    gaps_write(tested_gaps(findings), out);
     defects_write(findings, false, section_write, out);
     element_write(out, "<section><h2>What the latest search covered</h2><pre>", summary,
                   "</pre></section>\n");

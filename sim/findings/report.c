@@ -173,6 +173,7 @@ void report_search(const struct findings *findings, FILE *out)
 {
     struct sim_program program = *findings->program;
     struct sim_sums sums = findings->sums;
+    const struct tested *const tested = &findings->tested;
 
     if (sums.runs == 0)
         return;
@@ -182,8 +183,14 @@ void report_search(const struct findings *findings, FILE *out)
     sums.wall_ns = sim_clock_ns() - program.began_ns;
     sim_report_sums(&program, &sums);
     fprintf(out, "  workers   %.0f s searching, %.0f s minimizing, %.0f s verifying\n",
-            (double)findings->searched_ns / 1e9, (double)findings->minimized_ns / 1e9,
-            (double)findings->verified_ns / 1e9);
+            (double)(findings->searched_ns + findings->stepped_ns) / 1e9,
+            (double)findings->minimized_ns / 1e9, (double)findings->verified_ns / 1e9);
+    if (tested->reference == REFERENCE_ENDED)
+        fprintf(out, "  also      1 run without faults, and %" PRIu64 " with a fault at a step\n",
+                tested->step_runs);
+    if (tested->cheap_runs > 0)
+        fprintf(out, "  cheap     %" PRIu64 " seed%s had no disk faults, actions or long outages\n",
+                tested->cheap_runs, plural(tested->cheap_runs));
     for (uint32_t i = 0; i < findings->doubt_count; i++) {
         const struct doubt *const doubt = &findings->doubts[i];
         fprintf(out, "  undecided %" PRIu64 " run%s", doubt->runs, plural(doubt->runs));
@@ -204,8 +211,8 @@ void report_list(const struct findings *findings, FILE *out)
     const struct defect_list *const list = &findings->list;
     const struct sim_arguments *const arguments = &findings->program->arguments;
     char path[PATH_MAX];
-    bool is_bad =
-        findings->sums.undecided > 0 || (arguments->fail_on_warning && findings->sums.warned);
+    bool is_bad = findings->doubt_count > 0 || evidence_lack(&list->evidence) != nullptr ||
+                  (arguments->fail_on_warning && findings->sums.warned);
 
     if (!arguments->quiet && list->count > 0)
         fputc('\n', out);
@@ -222,6 +229,11 @@ void report_list(const struct findings *findings, FILE *out)
                 ? " was edited, so it is not up to date"
                 : "");
     report_rows(list, out);
+    const struct gaps *const gaps = tested_gaps(findings);
+    if (gaps != nullptr)
+        fprintf(out, "\nNot tested:%s\n", gaps->count == 0 ? " " TESTED_NO_GAP "." : "");
+    for (size_t i = 0; gaps != nullptr && i < gaps->count; i++)
+        fprintf(out, "  - %s\n", gaps->texts[i]);
 }
 
 static const char *or_null(const char *text)
@@ -304,7 +316,14 @@ void findings_json(struct octo_json *object, const struct findings *findings)
     free(ranked);
     source_tree_free(&tree);
     octo_json_close(&list);
-    octo_json_number(object, "searched_ns", findings->searched_ns);
+    const struct gaps *const gaps = tested_gaps(findings);
+    list = octo_json_open_list(object, "not_tested");
+    for (size_t i = 0; gaps != nullptr && i < gaps->count; i++)
+        octo_json_text(&list, nullptr, gaps->texts[i]);
+    octo_json_close(&list);
+    octo_json_number(object, "step_runs", findings->tested.step_runs);
+    octo_json_number(object, "cheap_runs", findings->tested.cheap_runs);
+    octo_json_number(object, "searched_ns", findings->searched_ns + findings->stepped_ns);
     octo_json_number(object, "minimized_ns", findings->minimized_ns);
     octo_json_number(object, "verified_ns", findings->verified_ns);
     octo_json_number(object, "tests_left_out", findings->list.tests_left_out);

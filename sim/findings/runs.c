@@ -62,6 +62,8 @@ void seed_count(struct findings *findings, const struct run_result *run, struct 
     sim_sums_add(&findings->sums, run);
     findings->sums.last = octo_max_u64(last, run->options.seed);
     findings->sums.known += run_status(run) == SIM_EXIT_BROKEN && run->known;
+    findings->tested.cheap_runs += steering.is_brief;
+    tested_run_take(findings, run, false);
     list->runs++;
     list->seed_end = octo_max_u64(list->seed_end, run->options.seed + 1);
     for (enum fault_class which = 0; which < FAULT_CLASS_COUNT && is_plain; which++)
@@ -73,5 +75,28 @@ void seed_count(struct findings *findings, const struct run_result *run, struct 
     if (sim_runs_test(&findings->program->arguments) && (tests->none_ran || tests->unstarted)) {
         findings->cannot_start = true;
         findings->last = *run;
+    }
+}
+
+/* Such a run lacks what the scenario requires of a seed, so it may be vacuous. */
+void reference_count(struct findings *findings, const struct task *task,
+                     const struct task_result *result)
+{
+    const struct run_result *const run = &result->run;
+    const uint64_t step = task->steering.step;
+
+    if (step == 0)
+        tested_reference_take(findings, result);
+    tested_run_take(findings, run, step == 0);
+    findings->tested.step_runs += step != 0;
+    findings->list.runs++;
+    if (run->sim.verdict.property != OCTO_PROPERTY_NON_VACUOUS)
+        (void)failures_take(findings, task, result);
+    if (run_status(run) == SIM_EXIT_UNDECIDED) {
+        findings->list.undecided++;
+        findings->sums.internal_errors += judge_is_internal_error(&run->sim.verdict);
+        doubt_add(findings, run, step == 0);
+    } else if (run->failure.has_struck) {
+        evidence_step_done(&findings->list.evidence, step);
     }
 }

@@ -3,6 +3,7 @@
 #ifndef OCTO_SIM_FINDINGS_SESSION_H
 #define OCTO_SIM_FINDINGS_SESSION_H
 
+#include "sim/defects/turns.h"
 #include "sim/findings/findings.h"
 #include "sim/findings/task.h"
 #include "sim/main/report/progress.h"
@@ -29,7 +30,15 @@ struct findings {
     } doubts[DOUBTS_MAX];
     uint32_t doubt_count;
     /* the time of the workers' tasks that have ended */
-    uint64_t searched_ns, minimized_ns, verified_ns;
+    uint64_t searched_ns, stepped_ns, minimized_ns, verified_ns;
+    struct tested {
+        enum { REFERENCE_NONE = 0, REFERENCE_DUE, REFERENCE_RUNS, REFERENCE_ENDED } reference;
+        struct evidence early;         /* Seeds add to this until the reference run has ended. */
+        struct keys begun;             /* the step runs of this command */
+        uint64_t step_runs;            /* that have ended */
+        uint64_t cheap_runs, cheap_ns; /* These are among the seeds. */
+        fault_set costly; /* A cheap seed leaves these out. 0: there are no such seeds. */
+    } tested;
     uint32_t worker;        /* whose task has just ended */
     bool cannot_start;      /* The test of `-- COMMAND` does not run. */
     struct run_result last; /* is that run */
@@ -53,6 +62,24 @@ void loop_run(struct findings *findings, const struct sim_known *known,
 bool failures_take(struct findings *findings, const struct task *task,
                    const struct task_result *result);
 void seed_count(struct findings *findings, const struct run_result *run, struct steering steering);
+/* reference_count counts the reference run or a step run, and gives the list its failures. */
+void reference_count(struct findings *findings, const struct task *task,
+                     const struct task_result *result);
+
+/* ---- tested.c: the evidence of a list of programs -------------------------------------------- */
+
+/* tested_begin precedes the first task and any fork. Only with `has_own_seeds` is there a reference
+ * run. tested_end follows the last task. */
+void tested_begin(struct findings *findings, bool has_own_seeds);
+void tested_end(struct findings *findings);
+/* tested_run_take follows each run of the search, and tested_reference_take the reference run. */
+void tested_run_take(struct findings *findings, const struct run_result *run, bool is_reference);
+void tested_reference_take(struct findings *findings, const struct task_result *result);
+
+/* tested_gaps returns what the list has not tested, until the next call. NULL: Octo does not
+ * measure that for this kind of test. */
+const struct gaps *tested_gaps(const struct findings *findings);
+#define TESTED_NO_GAP "Octo knows of no gap"
 
 /* ---- entries.c ------------------------------------------------------------------------------- */
 

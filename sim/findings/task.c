@@ -246,6 +246,12 @@ static void failure_explain(const struct child *child, int status, struct task_r
     (void)snprintf(report->why, sizeof report->why, "%.*s", (int)strcspn(text, "\n"), text);
 }
 
+static void reference_work(const void *errand, void *result)
+{
+    input_log_close();
+    task_reference(errand, result);
+}
+
 bool task_perform(const struct errand *errand, const struct search_worker *worker,
                   struct task_result *result)
 {
@@ -255,7 +261,13 @@ bool task_perform(const struct errand *errand, const struct search_worker *worke
     struct task_report *const report = &result->report;
 
     *report = (struct task_report){.ending = TASK_FAILED};
-    if (task->kind == TASK_SEED || task->kind == TASK_AIM) {
+    if (task->kind == TASK_REFERENCE && task->steering.step == 0) {
+        result->steps.count = 0;
+        result->steps.has_more = false;
+        (void)run_in_child(reference_work, errand, result, sizeof *result);
+        return report->ending == TASK_DONE;
+    }
+    if (task->kind <= TASK_AIM) {
         const struct run_survey survey = cause_survey(&report->cause);
         struct octo_sim_options options = program->arguments.options;
         struct run_request request = sim_request(program);

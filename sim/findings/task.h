@@ -19,7 +19,13 @@ struct assignment {
 
 struct task_result {
     struct task_report report;
-    struct run_result run; /* of TASK_SEED and TASK_AIM */
+    struct run_result run; /* of the tasks up to TASK_AIM */
+    /* The reference run has shown these steps, and `report.proof.programs`. */
+    struct step_listing {
+        uint32_t count;
+        bool has_more;
+        struct program_step items[STEPS_MAX];
+    } steps;
 };
 
 struct errand {
@@ -32,7 +38,7 @@ struct errand {
 
 /* ---- task.c ---------------------------------------------------------------------------------- */
 
-/* task_perform is `work` of a search. All but a seed run in a child. */
+/* task_perform is `work` of a search. All but a seed and a step run work in a child. */
 bool task_perform(const struct errand *errand, const struct search_worker *worker,
                   struct task_result *result);
 
@@ -67,8 +73,9 @@ void linked_death_explain(const struct search_run *run, struct task_result *resu
 #define LINKED_MARK " (linked)"
 void linked_test_name(const struct sim_program *program, char name[OCTO_SIGNATURE_BYTES]);
 
-/* ---- task_checks.c: TASK_REPLAY, TASK_VERIFY and TASK_KNOWN ---------------------------------- */
+/* ---- task_checks.c: the reference run, TASK_REPLAY, TASK_VERIFY and TASK_KNOWN --------------- */
 
+void task_reference(const struct errand *errand, struct task_result *result);
 void task_replay(const struct errand *errand, struct task_report *report);
 void task_verify(const struct errand *errand, struct task_report *report);
 void task_known(const struct errand *errand, struct task_report *report);

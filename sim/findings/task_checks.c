@@ -1,5 +1,5 @@
-/* The tasks that run a plan with today's programs: its replay, its verification, and the look at a
- * plan that --known avoids. */
+/* The tasks that examine today's programs: the reference run, the replay and the verification of a
+ * plan, and the look at a plan that --known avoids. */
 #include "sim/findings/task.h"
 
 #include "common/text/text.h"
@@ -98,6 +98,51 @@ void task_replay(const struct errand *errand, struct task_report *report)
         report->ending = TASK_DONE;
     }
     octo_plan_free(&plan);
+}
+
+/* ---- The reference run ----------------------------------------------------------------------- */
+
+/* The survey has one context, which is the cause in a task's result. */
+static void step_take(void *cause, const struct program_step *step)
+{
+    struct task_result *const result =
+        (void *)((char *)cause - offsetof(struct task_result, report.cause));
+    struct step_listing *const steps = &result->steps;
+    uint32_t at = 0;
+
+    while (at < steps->count && strcmp(steps->items[at].name, step->name) != 0)
+        at++;
+    if (at < steps->count)
+        steps->items[at].faults |= step->faults;
+    else if (at < STEPS_MAX)
+        steps->items[steps->count++] = *step;
+    else
+        steps->has_more = true;
+}
+
+void task_reference(const struct errand *errand, struct task_result *result)
+{
+    const struct sim_program *const program = errand->program;
+    struct run_survey survey = cause_survey(&result->report.cause);
+    struct octo_sim_options options = program->arguments.options;
+    struct run_request request = sim_request(program);
+    struct octo_plan recording = {.form = OCTO_PLAN_READABLE};
+
+    (void)plan_watch(true);
+    octo_sim_options_seed(&options, 0);
+    survey.step = step_take;
+    request.options = &options;
+    request.survey = &survey;
+    request.recording = &recording;
+    if (run_make(&request, &result->run)) {
+        const struct scenario_entry *const entry = scenario_entry_of(&options);
+        const char *const text = entry != nullptr && entry->text != nullptr ? entry->text : "";
+        recording.count = 0; /* The hash of the run stands for its lines. */
+        result->report.proof.programs =
+            plan_digest(&recording, octo_hash(text, strlen(text), result->run.sim.hash)) | 1;
+        result->report.ending = TASK_DONE;
+    }
+    octo_plan_free(&recording);
 }
 
 /* ---- Verifications --------------------------------------------------------------------------- */

@@ -1,6 +1,7 @@
 #include "sim/min/cause_survey.h"
 
 #include "sim/base/child.h"
+#include "sim/base/patterns.h"
 #include "sim/base/texts.h"
 #include "sim/decisions/command.h"
 #include "sim/files/volume.h"
@@ -31,7 +32,7 @@ static void place_add(struct cause *cause, enum place_harm harm, const char *ope
     (void)snprintf(place.operation, sizeof place.operation, "%.20s", operation);
     (void)snprintf(masked, sizeof masked, "%s", path != nullptr ? path : "");
     text_mask_secrets(surveyed, masked, sizeof masked);
-    min_files_of(masked, place.files);
+    pattern_of_files(masked, place.files);
     if (place.files[0] == '\0')
         (void)snprintf(place.files, sizeof place.files, "the directory");
     cause_place_add(cause, &place);

@@ -64,7 +64,6 @@ void min_events_free(struct min_events *events);
  * then takes the first number of a line, which may count the program's work. */
 bool min_trigger_of(const struct node_event *event, struct trigger *trigger);
 bool min_numbered_trigger_of(const struct node_event *event, struct trigger *trigger);
-void min_files_of(const char *path, char pattern[TRIGGER_TEXT_BYTES]);
 
 /* ---- anchors.c: the plan must have the times and the nodes of the events --------------------- */
 

@@ -4,6 +4,7 @@
 #include "sim/engine/registry.h"
 #include "sim/plan/fault_classes.h"
 #include "sim/plan/file_words.h"
+#include "sim/base/patterns.h"
 #include "sim/min/follow.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/tries.h"
@@ -107,7 +108,7 @@ static uint64_t patterns_list(const struct octo_plan_line *loss, const struct mi
         uint32_t same = 0;
         if (event->kind != EVENT_NONE || !is_part_of(loss, event->node, events->items[i].at))
             continue;
-        min_files_of(event->target, files);
+        pattern_of_files(event->target, files);
         (void)snprintf(patterns->items[patterns->count], PLAN_PATTERN_BYTES, "%s %s", event->text,
                        files);
         while (strcmp(patterns->items[same], patterns->items[patterns->count]) != 0)

@@ -85,6 +85,8 @@ struct omission {
     fault_set classes;
     uint32_t rule_count; /* at most OMISSION_RULES_MAX */
     struct avoidance rules[OMISSION_RULES_MAX];
+    bool is_brief; /* A seed that shares its start has no outage that lengthens its run. */
+    uint64_t step; /* The reference run becomes the step run with this step_run_id, or 0. */
 };
 
 /* A rule about kills is one about all crashes, and so includes power losses. */

@@ -104,6 +104,8 @@ static void failure(const struct octo_world *world, struct programs_failure *out
     const struct programs_run *const run = run_of(world);
 
     out->missing = run->judgement->missing;
+    out->idle_faults = census_idle_faults(world);
+    out->has_struck = run->cluster->reference.has_struck;
     out->assertion = run->reached.assertions.first_false;
     out->tests = run->judgement->tests.results;
     for (uint32_t i = 0; i < out->tests.failed_count; i++) { /* They may be from a file of XML. */

@@ -127,6 +127,12 @@ static inline uint64_t programs_value(const struct octo_world *world, enum progr
     return world->options.tuning.engine_values[value];
 }
 
+/* A plan on the calm base and the reference run do not, so they lack no kind of fault. */
+static inline bool world_draws_faults(const struct octo_world *world)
+{
+    return !plan_calm(world) && !world->draws_no_fault;
+}
+
 static inline bool liveness_is_on(const struct octo_world *world)
 {
     return (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0;

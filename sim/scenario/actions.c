@@ -179,6 +179,51 @@ static bool action_read(const struct apply *named, struct programs_action *actio
            ENTRY_REFUSE(named, "the action '%s' needs the command 'run'", action->name);
 }
 
+/* Moves `at` to the next name of a list, and returns its size, or 0 at the end. */
+static size_t name_next(const char **at)
+{
+    static const char gaps[] = ", \t\n";
+
+    return *at != nullptr ? strcspn(*at += strspn(*at, gaps), gaps) : 0;
+}
+
+static bool name_is(const char *name, const char *at, size_t size)
+{
+    return strlen(name) == size && strncmp(at, name, size) == 0;
+}
+
+bool programs_may_fail(const struct programs *programs, const char *name)
+{
+    const char *at = programs->texts[PROGRAMS_MEANT_TO_FAIL];
+
+    for (size_t size; (size = name_next(&at)) != 0; at += size) {
+        if (name_is(name, at, size))
+            return true;
+    }
+    return false;
+}
+
+/* A `client` may print any function. */
+static bool failures_are_named(struct apply apply)
+{
+    const struct programs *const programs = apply.programs;
+    const char *at = programs->texts[PROGRAMS_MEANT_TO_FAIL];
+
+    for (size_t size; (size = name_next(&at)) != 0; at += size) {
+        bool is_known =
+            programs->workload != GENERATED_NONE
+                ? generated_function_find(programs->workload, at, size) != FUNCTION_COUNT
+                : programs->texts[PROGRAMS_CLIENT] != nullptr;
+        for (uint32_t i = 0; i < programs->cluster.action_count; i++)
+            is_known |= name_is(programs->cluster.actions[i].name, at, size);
+        if (!is_known && apply_at(&apply, "programs", "meant-to-fail"))
+            return ENTRY_REFUSE(&apply,
+                                "'meant-to-fail' has '%.*s', which is no action or function",
+                                (int)octo_min_u64(size, 64), at);
+    }
+    return true;
+}
+
 bool actions_read(struct apply apply)
 {
     struct programs_action *const first = apply.programs->cluster.actions;
@@ -201,5 +246,5 @@ bool actions_read(struct apply apply)
                                 "or another action with 'after: stop'",
                                 action->name);
     }
-    return true;
+    return failures_are_named(apply);
 }

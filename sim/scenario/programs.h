@@ -6,6 +6,7 @@
 #ifndef OCTO_SIM_SCENARIO_PROGRAMS_H
 #define OCTO_SIM_SCENARIO_PROGRAMS_H
 
+#include "sim/base/fault_sets.h"
 #include "sim/base/fault_kinds.h"
 #include "sim/scenario/settings.h"
 #include "sim/scenario.h"
@@ -34,11 +35,11 @@
 #define PROGRAMS_SDK_SETUP           "antithesis_setup"
 
 /* Seeds 1 to 16 form start group 0, and so on. The seeds of a group share their start. Seed 0 has
- * the last group. */
+ * that of group 0. */
 #define PROGRAMS_GROUP_SEEDS 16u
 static inline uint64_t programs_start_group(uint64_t seed)
 {
-    return (seed - 1) / PROGRAMS_GROUP_SEEDS;
+    return (seed - (seed != 0)) / PROGRAMS_GROUP_SEEDS;
 }
 
 /* These are the keys whose texts are kept. programs_text_key returns the name of one. */
@@ -352,6 +353,15 @@ bool programs_survive(const struct octo_sim_options *options, enum octo_fault fa
 bool programs_claim(const struct octo_sim_options *options, enum octo_fault fault);
 bool programs_enable(const struct octo_sim_options *options, enum octo_fault fault);
 
+/* The *reference run* of a scenario is its seed 0, which draws no fault (sim/results/steps.h).
+ * programs_have_reference says whether a scenario has one, and programs_are_reference whether these
+ * options are of that run or of a plan of it. */
+bool programs_have_reference(const struct octo_sim_options *options);
+bool programs_are_reference(const struct octo_sim_options *options);
+
+/* programs_may_fail says whether `meant-to-fail` lists an action or a function. */
+bool programs_may_fail(const struct programs *programs, const char *name);
+
 /* programs_kind_is_error says whether `disk-errors` covers a kind. */
 bool programs_kind_is_error(enum octo_fault fault);
 
@@ -400,6 +410,10 @@ struct programs_harms {
 struct programs_failure {
     uint64_t missing;   /* 1 more than the value that is lost or skipped, or 0 */
     uint64_t assertion; /* assertion_hash of the SDK's `always` that was false, or 0 */
+    /* These two describe any run: the classes of fault that only preceded its first successful
+     * write, and whether it has had the fault of its omission's step. */
+    fault_set idle_faults;
+    bool has_struck;
     struct programs_harms harms;
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* indented lines, or "" */
     struct test_results tests;              /* of `test` or `check`, also if they pass */

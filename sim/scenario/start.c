@@ -52,13 +52,30 @@ static bool has_warm_phase(const struct octo_sim_options *options)
     return steps && !programs_any(programs, PROGRAMS_CHECK_NODE);
 }
 
+/* With `mix: none`, only what the scenario states may occur. A test of storage has sweeps. */
+bool programs_have_reference(const struct octo_sim_options *options)
+{
+    const struct programs *const programs = programs_of(options);
+
+    return programs != nullptr && options->faults != OCTO_SIM_FAULTS_NONE &&
+           !test_kind_of(programs)->tests_storage && !test_kind_of(programs)->ends_with_command;
+}
+
+bool programs_are_reference(const struct octo_sim_options *options)
+{
+    constexpr uint64_t REFERENCE_RULES = 7; /* In an older plan, seed 0 is like any other. */
+
+    return options->seed == 0 && programs_have_reference(options) &&
+           programs_rules(options) >= REFERENCE_RULES;
+}
+
 /* The last seed of a group starts alone, so that faults can hit the start too. */
 void programs_start_choose(struct octo_sim_options *options)
 {
     if (programs_of(options) == NULL)
         return;
-    const bool last =
-        options->seed % PROGRAMS_GROUP_SEEDS == 0 && !programs_start_is_calm(programs_of(options));
+    const bool last = options->seed % PROGRAMS_GROUP_SEEDS == 0 && options->seed != 0 &&
+                      !programs_start_is_calm(programs_of(options));
     options->tuning.engine_values[PROGRAMS_RULES] = PROGRAMS_NEWEST_RULES - 1;
     options->tuning.engine_values[PROGRAMS_START] = !has_warm_phase(options) ? PROGRAMS_START_OWN
                                                     : last                   ? PROGRAMS_START_FAULTY

@@ -17,6 +17,9 @@
 #include "sim/sim.h"
 #include "sim/world/queue.h"
 
+struct fs_site;
+struct fs_volume;
+
 struct octo_host_node;
 struct octo_quorums;
 struct octo_world_plan;
@@ -132,6 +135,10 @@ struct world_injector {
      * counted follows every fault. Both may be called during a system call, and with a client. */
     bool (*forces)(const struct octo_world *world, enum octo_fault kind, uint32_t actor);
     void (*counted)(struct octo_world *world, enum octo_fault kind, uint32_t actor);
+    /* In a reference run, these precede a file operation, and force the fault of a step run.
+     * step_faults returns a bit of enum io_fault, or 0. */
+    uint32_t (*step_faults)(struct fs_volume *volume, const struct fs_site *site);
+    bool (*step_cuts_power)(struct fs_volume *volume, const struct fs_site *site);
 };
 
 /* These supply the engine's text for the trace. Every member is optional. */

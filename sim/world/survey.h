@@ -7,6 +7,7 @@
 struct code_place;
 struct fs_volume;
 struct octo_key;
+struct program_step;
 struct run_result;
 struct trace_event;
 
@@ -37,6 +38,8 @@ struct run_survey {
     void (*injects)(void *context, uint32_t fault);
     /* An error hits this operation, by such a decision or by a rate. A full disk is not told. */
     void (*failed)(void *context, uint32_t detail, const char *path);
+    /* The reference run is at an operation of this step, at which it could have these faults. */
+    void (*step)(void *context, const struct program_step *step);
     /* A preemption by number begins here, and then the thread stops here. The `followed` one, if
      * any, delays nothing: `place` gets only the program's own functions that its thread reaches
      * next. */

@@ -227,6 +227,8 @@ bool vacuous_judge_asked(struct octo_world *world)
     const char *unmet = world->engine->unmet != NULL ? world->engine->unmet(world) : NULL;
     struct shortfall missing;
 
+    if (world->draws_no_fault) /* The scenario asks this of its seeds. */
+        return true;
     if (!each_run_judged(world))
         exercised_count(world, false);
     if (impossible != OCTO_FAULT_COUNT)

@@ -100,6 +100,8 @@ struct octo_world {
     uint64_t faults[OCTO_FAULT_COUNT];
     fault_set left_out; /* These three are for programs; see left_out.h. */
     struct fault_counts had, prevented;
+    bool is_reference;   /* It is the reference run of programs, or a plan of that. */
+    bool draws_no_fault; /* Only the decisions that are forced inject anything. */
     uint32_t elections; /* The engine counts these. */
     uint32_t crashes, restarts;
     uint64_t deliveries;

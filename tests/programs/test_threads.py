@@ -7,6 +7,8 @@ import re
 import resource
 import shutil
 import subprocess
+import sys
+import textwrap
 import unittest
 
 from scenario import BUILD, HERE, Case, execute
@@ -247,6 +249,70 @@ class Go(Threads):
             seeds.append(failure["seed"])
             self.assertEqual(self.run_seed("--check-determinism", seed=failure["seed"])["hash"], failure["hash"])
         self.assertLessEqual(sum(seed > SEEDS for seed in seeds), 2, seeds)
+
+
+class LostUpdate(Threads):
+    """Two threads read and then write a counter, each time under its lock."""
+
+    def found(self, name, text, build, *command):
+        (self.folder / name).write_text(text)
+        if build:
+            self.build(*build, name)
+        self.tool("octo-sim", "--seeds", "1..24", "--stall", 0, "--", *command, status=1, env={"OCTO_CACHE": str(self.folder / "cache")})
+
+    def test_c(self):
+        self.found("count.c", """#include <pthread.h>
+            static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+            static int count;
+            static void *add(void *unused) {
+                pthread_mutex_lock(&lock); int seen = count; pthread_mutex_unlock(&lock);
+                pthread_mutex_lock(&lock); count = seen + 1; pthread_mutex_unlock(&lock);
+                return unused;
+            }
+            int main(void) { pthread_t other; pthread_create(&other, 0, add, 0); add(0); pthread_join(other, 0); return count != 2; }
+            """, ("cc", "-pthread", "-o", "count"), "./count")
+
+    def test_go(self):
+        self.found("count.go", """package main
+            import "sync"
+            var lock sync.Mutex
+            var count int
+            func add() { lock.Lock(); seen := count; lock.Unlock(); lock.Lock(); count = seen + 1; lock.Unlock() }
+            func main() { var group sync.WaitGroup; group.Go(add); add(); group.Wait(); if count != 2 { panic(count) } }
+            """, ("go", "build"), "./count")
+
+    def test_rust(self):
+        self.found("count.rs", """static COUNT: std::sync::Mutex<u32> = std::sync::Mutex::new(0);
+            fn add() { let seen = *COUNT.lock().unwrap(); *COUNT.lock().unwrap() = seen + 1; }
+            #[test]
+            fn counts() { let other = std::thread::spawn(add); add(); other.join().unwrap(); assert_eq!(*COUNT.lock().unwrap(), 2); }
+            """, ("rustc", "--test"), "./count")
+
+    def test_java(self):
+        self.found("Count.java", """public class Count {
+                static final Object lock = new Object();
+                static int count;
+                static void add() { int seen; synchronized (lock) { seen = count; } synchronized (lock) { count = seen + 1; } }
+                public static void main(String[] words) throws Exception {
+                    Thread other = new Thread(Count::add); other.start(); add(); other.join();
+                    if (count != 2) throw new AssertionError(count);
+                }
+            }""", ("javac",), "java", "Count")
+
+    def test_python(self):
+        self.found("count.py", textwrap.dedent("""
+            import threading
+            lock, count = threading.Lock(), 0
+            def add():
+                global count
+                with lock:
+                    seen = count
+                with lock:
+                    count = seen + 1
+            other = threading.Thread(target=add)
+            other.start(), add(), other.join()
+            assert count == 2
+            """), None, sys.executable, "-S", "count.py")
 
 
 class Published(Threads):

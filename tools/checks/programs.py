@@ -82,7 +82,8 @@ def programs(scope: Scope) -> None:
 def threads(scope: Scope) -> None:
     """threads that wait by computing; races and deadlocks in five languages, beside native reruns"""
     RELEASE.make(scope.report, "tools/octo-sim", "tests/thread-loops", "tests/thread-races")
-    cases = [("loops", "Long"), ("threads", "Classic"), ("threads", "Go"), ("threads", "Published")]
+    cases = [("loops", "Long"), ("threads", "Classic"), ("threads", "Go"), ("threads", "LostUpdate"),
+             ("threads", "Published")]
     scope.report.in_parallel(Check(f"threads: {name}, {case}", show=True, command=[
         sys.executable, "tests/run.py", f"tests/programs/test_{name}.py", RELEASE.folder, case])
         for name, case in (cases[2:3] if scope.quick else cases))

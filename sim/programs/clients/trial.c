@@ -307,7 +307,8 @@ void trial_ended(struct octo_world *world, const struct generated_op *op,
         lookup_end(world, answer);
         return;
     }
-    if (is_settled(op, answer)) {
+    if (is_settled(op, answer) ||
+        programs_may_fail(run_of(world)->programs, generated_function_name(op->function))) {
         if (op->function == FUNCTION_WRITE || op->function == FUNCTION_ADD)
             trial->written = op->parts[0].value;
         trial->done = place_next(world) + 1;

@@ -57,7 +57,9 @@ static void attempt_end(struct octo_world *world, struct trial *trial)
         return;
     }
     output_trace(world, 0, "try", "the action '%s' fails: %s", name, state->failure);
-    if (++trial->failures >= octo_max_u64(host_count(targets), ATTEMPTS_LEAST) || targets == 0)
+    if (programs_may_fail(run_of(world)->programs, name))
+        trial->acted |= 1u << trial->action;
+    else if (++trial->failures >= octo_max_u64(host_count(targets), ATTEMPTS_LEAST) || targets == 0)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     "the action '%s' fails without any fault; %s; repair it, or remove it from "
                     "'actions'",

@@ -96,7 +96,7 @@ static void line_take(void *context, uint64_t offset, uint32_t line)
     struct scan *const scan = context;
 
     entry_locate(scan, offset, line);
-    if (scan->source != OUT_OF_SCOPE)
+    if (scan->source != OUT_OF_SCOPE && coverage_file_limit() == 0)
         point_add(scan, (struct coverage_point){
                             .offset = (uint32_t)offset, .source = scan->source, .line = line});
 }
@@ -168,7 +168,7 @@ static struct coverage_module *module_add(int handle, const char *path, uint64_t
 
     scan.entries = calloc(scan.functions.count + 1, sizeof *scan.entries);
     octo_assert(scan.entries != NULL && scan.text != NULL);
-    if (loaded <= UINT32_MAX)
+    if (loaded <= UINT32_MAX && (coverage_file_limit() == 0 || file.size <= coverage_file_limit()))
         points_find(&scan, handle, file);
     const bool written = ferror(scan.text) == 0;
     struct coverage_module found = {.digest = digest, .path = path, .omission = ""};

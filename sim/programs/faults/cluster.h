@@ -5,6 +5,7 @@
 
 #include "sim/programs/faults/injector.h"
 #include "sim/programs/faults/last_restart.h"
+#include "sim/programs/faults/reference.h"
 #include "sim/programs/linux/linux.h"
 
 static_assert(PROGRAMS_ACTIONS_MAX <= LINUX_ACTIONS_MAX, "every action has a computer");
@@ -47,6 +48,7 @@ struct cluster_run {
     bool last_check;        /* The nodes have been stopped for their last `check-node`. */
     bool unplugs;           /* The power fails for a final check at this moment. */
     struct last_restart last_restart;
+    struct reference reference;
     struct link_faults links[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     struct step_run steps[OCTO_SIM_STEPS_MAX];
 };

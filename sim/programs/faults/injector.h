@@ -150,6 +150,10 @@ struct step_run {
 void steps_listen(struct octo_world *world, const struct node_event *event, uint32_t rank);
 void step_item(struct octo_world *world, const struct octo_item *item);
 void steps_judge(struct octo_world *world);
+/* step_time returns when a step without a trigger begins, once the cluster serves. step_helps says
+ * whether a step is no fault, so that the programs may need it to work. */
+octo_time_ns step_time(const struct octo_world *world, uint32_t number);
+bool step_helps(const struct octo_sim_step *step);
 /* steps_observe names the triggers that have not come. */
 void steps_observe(const struct octo_world *world, struct observations *out);
 /* steps_ahead returns the most faults of a kind that the remaining steps may count. */

@@ -145,6 +145,7 @@ static void item_handle(struct octo_world *world, const struct octo_item *item)
         links_update(world);
     } else {
         schedule_timed_inject(world);
+        reference_item(world);
         for (uint32_t slot = 0; slot < SLOT_COUNT; slot++) {
             if (run_of(world)->policies->intents[slot].at_ns == world->now && world->now != 0)
                 wake(world, slot);
@@ -160,6 +161,8 @@ static bool kind_is_forced(const struct octo_world *world, enum octo_fault kind,
 {
     const struct intent *const armed = &run_of(world)->policies->armed;
 
+    if (world->is_reference)
+        return false;
     if (world->now < armed->at_ns && armed->kind == kind && armed->node == actor)
         return true;
     return world->options.tuning.kinds[kind] == OCTO_SIM_KIND_ON &&
@@ -192,14 +195,16 @@ static void lines_moved(struct octo_world *world)
     KIND_CALL(moved, world);
 }
 
-const struct world_injector programs_injector = {item_handle, line_inject,    injector_heal,
-                                                 lines_moved, kind_is_forced, fault_counted};
+const struct world_injector programs_injector = {
+    item_handle,    line_inject,   injector_heal,         lines_moved,
+    kind_is_forced, fault_counted, reference_step_faults, reference_step_cuts_power};
 
 void search_tick(struct octo_world *world, uint64_t tick)
 {
     line_terminate(world, tick);
     if (world_faults_off(world) || world->start.shared)
         return;
+    reference_tick(world);
     windows_tick(run_of(world)->policies, world, tick);
     if (run_of(world)->phase == PHASE_WORK) {
         places_await(run_of(world)->policies, world);
@@ -245,7 +250,7 @@ void search_follow(struct octo_world *world, const struct fault *fault)
 {
     struct run_view view;
 
-    if (!programs_aim(&world->options) || world->over)
+    if (!programs_aim(&world->options) || world->over || world->is_reference)
         return;
     view_take(world, &view);
     policies_follow(run_of(world)->policies, &view, fault);
@@ -334,7 +339,7 @@ void search_observe(const struct octo_world *world, struct observations *out)
     const bool at_io = world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
     uint32_t families = 0;
 
-    if (plan_calm(world))
+    if (!world_draws_faults(world))
         return;
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
         if (!world->swarm.on[kind] ||

@@ -22,6 +22,17 @@ static bool is_timed(const struct octo_world *world, uint32_t number)
     return details_of(world, number)->trigger.kind == EVENT_NONE;
 }
 
+bool step_helps(const struct octo_sim_step *step)
+{
+    return step->action == OCTO_SIM_RUN || step->action == OCTO_SIM_START ||
+           step->action == OCTO_SIM_HEAL;
+}
+
+octo_time_ns step_time(const struct octo_world *world, uint32_t number)
+{
+    return world->swarm.origin_ns + run_of(world)->census->awaited_ns + step_of(world, number)->at;
+}
+
 static enum octo_fault kind_of(const struct octo_sim_step *step)
 {
     static const enum octo_fault kinds[OCTO_SIM_ACTION_COUNT] = {
@@ -155,7 +166,7 @@ static bool step_decide(struct octo_world *world, uint32_t number, uint32_t whom
     const struct octo_key key = {.purpose = OCTO_DECIDE_STEP, .identity = {number + 1, 0}};
     uint64_t bits;
 
-    if (!world_chance(world, &key, 0, true, &bits))
+    if (!world_chance(world, &key, 0, !world->draws_no_fault || step_helps(step), &bits))
         return false;
     plan_describe(world, VALUE_HOW, step->action - 1u);
     plan_describe(world, VALUE_NODES, whom != 0 ? whom : VALUE_ABSENT);
@@ -271,6 +282,10 @@ void step_item(struct octo_world *world, const struct octo_item *item)
 
     if (item->token == STEP_BEGINS && !is_timed(world, number))
         return;
+    if (item->token == STEP_BEGINS && world->now < step_time(world, number)) {
+        steps_queue(world, step_time(world, number), number, STEP_BEGINS);
+        return;
+    }
     if (item->token == STEP_BEGINS)
         run_of(world)->cluster->steps[number] =
             (struct step_run){.state = STEP_DUE, .due = world->now};
@@ -292,7 +307,7 @@ void steps_judge(struct octo_world *world)
                         " ms for '%s'",
                         own->obstacle, step_of(world, i)->at / (uint64_t)OCTO_MS,
                         details_of(world, i)->files);
-        if (plan_calm(world) || (own->state == STEP_AWAITED && !is_timed(world, i)))
+        if (!world_draws_faults(world) || (own->state == STEP_AWAITED && !is_timed(world, i)))
             continue;
         if (own->state != STEP_DONE || own->obstacle != NULL)
             step_warn(world, i, own->obstacle != NULL ? own->obstacle : "the faults ended first");
@@ -302,7 +317,7 @@ void steps_judge(struct octo_world *world)
 /* A run that has failed counts too, or one known failure would hide a trigger from its search. */
 void steps_observe(const struct octo_world *world, struct observations *out)
 {
-    for (uint32_t i = 0; i < world->options.tuning.step_count && !plan_calm(world); i++) {
+    for (uint32_t i = 0; i < world->options.tuning.step_count && world_draws_faults(world); i++) {
         if (run_of(world)->cluster->steps[i].state == STEP_AWAITED && !is_timed(world, i))
             observations_add(out, OBSERVED_MISSED_TRIGGER, details_of(world, i)->name, 1);
     }

@@ -1,5 +1,6 @@
 /* This gives each seed its strategy (docs/programs/faults.md). Independent draws would leave some
  * of them out for dozens of seeds, so consecutive seeds take them in turn. */
+#include "sim/plan/avoidance.h"
 #include "sim/programs/faults/faults.h"
 
 #define OVERTIME_NS   (30 * OCTO_SECOND)
@@ -210,6 +211,14 @@ static void episodes_draw(struct octo_world *world, uint32_t extras, bool spares
     policies->disk_ppm = (uint32_t)swarm_scaled(world, ITEM_DISK, 40000, 319999) / 4;
 }
 
+/* A replay draws the longer time again, and its `quiet-ns` ends the faults earlier. After a shared
+ * start, nothing else that a replay uses depends on that time. */
+static bool is_brief(const struct octo_world *world)
+{
+    return world->plan == nullptr && world->hooks.omission != nullptr &&
+           world->hooks.omission->is_brief && programs_start_is_shared(&world->options);
+}
+
 octo_time_ns strategy_draw(struct octo_world *world)
 {
     struct policies *const policies = run_of(world)->policies;
@@ -219,6 +228,10 @@ octo_time_ns strategy_draw(struct octo_world *world)
 
     policies->decider = world;
     policies->aims = programs_aim(&world->options) && !kind_of_run(world)->tests_storage;
+    if (world->is_reference) {
+        policies->aims = false;
+        return policies->long_ns = REFERENCE_OVERTIME_NS;
+    }
     if (!programs_aim(&world->options) || world->start.shared)
         return 0;
     *strategy = STRATEGIES[place].strategy;
@@ -257,7 +270,7 @@ octo_time_ns strategy_draw(struct octo_world *world)
         policies->selection = swarm_bits(world, ITEM_SELECTION, 0);
         policies->disk_ppm = (uint32_t)swarm_scaled(world, ITEM_DISK, 40000, 319999) / part;
     }
-    if (strategy->outages != OUTAGES_LATE)
+    if (strategy->outages != OUTAGES_LATE || is_brief(world))
         return 0;
     long_outage_draw(world, &STRATEGIES[place].strategy);
     return policies->long_ns +

@@ -176,6 +176,8 @@ void linux_destroy(struct linux_model *model);
 void linux_reseed(struct linux_model *model);
 /* linux_preempt_none keeps that seed from preempting threads between system calls. */
 void linux_preempt_none(struct linux_model *model);
+/* linux_stall_caller stalls the thread of a node that is in a system call, after that call. */
+void linux_stall_caller(struct linux_model *model, uint32_t node, octo_time_ns length_ns);
 /* linux_stops returns how often the living threads of a computer have stopped, mostly at calls. */
 uint64_t linux_stops(const struct linux_model *model, uint32_t computer);
 /* linux_copy_obstacle returns why the processes cannot be copied at this moment, or NULL. It

@@ -283,6 +283,7 @@ struct thread {
     bool is_examined;        /* That stop was an examination of loops.c. */
     uint64_t spins;          /* its latest stops in a row that were in a loop */
     uint64_t held_at;        /* It has been preempted at this site, whose hit is counted; or 0. */
+    uint64_t forced_ns;      /* Its next stretch begins with a stall of this length, or 0. */
     uint64_t late_ns;        /* With a low priority, it wakes this much later, */
     uint32_t late_wakes;     /* so many more times. */
     uint64_t idle_polls;     /* its latest calls in a row that found nothing and did not wait */

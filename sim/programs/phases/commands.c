@@ -124,6 +124,7 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
         stacks_exercise(world);
         (void)losses_clock(world);
         nodes_look(world);
+        first_write_look(world, LOOK_NS);
         search_tick(world, item->token);
         cluster_look(world);
         trial_look(world);

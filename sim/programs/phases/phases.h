@@ -57,6 +57,9 @@ bool setup_prepare(struct programs_cache *cache);
 /* setup_begin makes the images unless they exist, and ends the run if the command fails. */
 void setup_begin(struct octo_world *world);
 
+/* first_write_look (first_write.c) is called with this period. */
+void first_write_look(struct octo_world *world, octo_time_ns period_ns);
+
 /* ---- shared_start.c -------------------------------------------------------------------------- */
 
 /* start_look follows each item of the engine, and start_item handles ITEM_START_ENDS. */

@@ -62,9 +62,9 @@ void serving_configure(struct octo_world *world)
     run->phases->faults_to_ns = swarm->faults_to_ns;
     if (!serving_awaited(world))
         return;
-    if (world->options.faults != OCTO_SIM_FAULTS_NONE && !disks_may_fail(world) &&
-        !tuning_has(&world->options.tuning, OCTO_TUNE_FAULTS_FROM) && !awaits_setup(run) &&
-        !programs_start_is_calm(run->programs) && early_faults_drawn(world))
+    if (world->options.faults != OCTO_SIM_FAULTS_NONE && !world->is_reference &&
+        !disks_may_fail(world) && !tuning_has(&world->options.tuning, OCTO_TUNE_FAULTS_FROM) &&
+        !awaits_setup(run) && !programs_start_is_calm(run->programs) && early_faults_drawn(world))
         run->phases->early_ns = octo_min_u64(EARLY_NS, swarm->faults_to_ns);
     /* A window has to begin among the faults, wherever they come to lie. */
     swarm->window_ns = octo_min_u64(swarm->window_ns, swarm->faults_to_ns - swarm->faults_from_ns);

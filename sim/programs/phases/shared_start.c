@@ -17,7 +17,7 @@ static octo_time_ns first_step(const struct octo_world *world)
 
     for (uint32_t i = 0; i < tuning->step_count; i++) {
         if (tuning->steps[i].at > 0)
-            first = octo_min_u64(first, world->swarm.origin_ns + tuning->steps[i].at);
+            first = octo_min_u64(first, step_time(world, i));
     }
     return first;
 }

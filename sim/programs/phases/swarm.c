@@ -178,6 +178,8 @@ void programs_draw(struct octo_world *world)
     const struct octo_sim_tuning *const tuning = &world->options.tuning;
     struct programs_run *const run = run_of(world);
 
+    world->is_reference = programs_are_reference(&world->options);
+    world->draws_no_fault = world->is_reference && !plan_calm(world);
     avoid_begin(world);
     swarm_draw_faults(world);
     kinds_share(world);
@@ -193,7 +195,8 @@ void programs_draw(struct octo_world *world)
         tuning->engine_values[PROGRAMS_TIME] + strategy_draw(world);
     rates_draw(world);
     strategy_rates(world);
-    swarm->faults_from_ns = octo_min_u64(FAULTS_FROM_NS, time / 4);
+    swarm->faults_from_ns = octo_min_u64(
+        FAULTS_FROM_NS, (world->is_reference ? time - REFERENCE_OVERTIME_NS : time) / 4);
     swarm->faults_to_ns = time;
     if (programs_have_disks(&world->options))
         disks_draw(world, kind_of_run(world)->tests_storage);
@@ -213,7 +216,9 @@ void programs_draw(struct octo_world *world)
     swarm->whole_pauses = true;
     swarm->aimed_lines = true;
     swarm->timed_clients = true;
-    if (claim_made(world) && !world->start.shared)
+    if (world->is_reference)
+        reference_draw(world);
+    else if (claim_made(world) && !world->start.shared)
         permanent_draw(world);
     serving_configure(world);
 }

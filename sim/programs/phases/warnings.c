@@ -23,16 +23,18 @@ static void operator_observe(const struct octo_world *world, struct observations
     const struct programs_run *const run = run_of(world);
 
     for (enum programs_fault fault = PROGRAMS_CLIENT_PAUSE; fault < PROGRAMS_FAULT_COUNT; fault++) {
-        if (cluster_lacks(world, &run->programs->cluster, run->cluster, fault))
+        if (!world->draws_no_fault &&
+            cluster_lacks(world, &run->programs->cluster, run->cluster, fault))
             observations_add(out, OBSERVED_MISSED_FAULT, programs_fault_text(fault), 1);
     }
     for (uint32_t i = 0; i < run->programs->cluster.action_count; i++) {
         const struct programs_action *const action = &run->programs->cluster.actions[i];
         const struct action_state *const state = &run->cluster->actions[i];
-        if (state->runs > 0 && state->successes == 0)
+        if (state->runs > 0 && state->successes == 0 &&
+            !programs_may_fail(run->programs, action->name))
             observations_add(out, OBSERVED_FAILED_ACTION, action->name, 1);
-        if (state->runs == 0 && action->request.kind == OCTO_SIM_KIND_ON && !plan_calm(world) &&
-            !world_leaves_out(world, FAULT_CLASS_ACTION))
+        if (state->runs == 0 && action->request.kind == OCTO_SIM_KIND_ON &&
+            world_draws_faults(world) && !world_leaves_out(world, FAULT_CLASS_ACTION))
             observations_add(out, OBSERVED_MISSED_FAULT, action->name, 1);
     }
 }
@@ -62,7 +64,7 @@ static void functions_observe(const struct programs_run *run, struct observation
     const struct observation *const successes = observations_of(&run->reached, OBSERVED_OK, &count);
 
     for (uint32_t i = 0; i < count; i++) {
-        if (successes[i].count > 0)
+        if (successes[i].count > 0 || programs_may_fail(run->programs, successes[i].name))
             continue;
         const char *const called = successes[i].name;
         const uint64_t calls = failures_count(&run->reached, called);
@@ -145,13 +147,14 @@ static void claims_observe(const struct octo_world *world, struct observations *
 {
     const struct programs_run *const run = run_of(world);
 
-    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT && !plan_calm(world); fault++) {
+    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT && world_draws_faults(world);
+         fault++) {
         if (run->programs->survives[fault] && programs_enable(&world->options, fault) &&
             world->faults[fault] == 0)
             observations_add(out, OBSERVED_UNINJECTED, octo_fault_text(fault), 1);
     }
     for (enum programs_fault fault = PROGRAMS_CLIENT_PAUSE;
-         fault < PROGRAMS_FAULT_COUNT && !plan_calm(world); fault++) {
+         fault < PROGRAMS_FAULT_COUNT && world_draws_faults(world); fault++) {
         const struct programs_request *const request = &run->programs->cluster.faults[fault];
         if (request->is_claimed && request->kind == OCTO_SIM_KIND_DRAWN &&
             run->cluster->counts[fault] == 0)
@@ -201,7 +204,7 @@ void warnings_observe(const struct octo_world *world, struct observations *out)
             computer_observe(run, out, OBSERVED_ISOLATED_NODE, id);
     }
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (service_fault_missed(world, fault))
+        if (!world->draws_no_fault && service_fault_missed(world, fault))
             observations_add(out, OBSERVED_MISSED_FAULT, octo_fault_text(fault), 1);
     }
     operator_observe(world, out);

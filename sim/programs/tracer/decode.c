@@ -26,6 +26,8 @@ static const char two_bytes[] =
 static_assert(sizeof one_byte == 257 && sizeof two_bytes == 257, "each opcode has a letter");
 
 #define REX_W 8u
+#define REX_R 4u
+#define REX_X 2u
 #define REX_B 1u
 
 enum table { TABLE_ONE_BYTE, TABLE_TWO_BYTES, TABLE_OTHER };
@@ -35,7 +37,8 @@ struct decoder {
     uint8_t at;
     uint8_t rex, opcode, modrm;
     enum table table;
-    bool short_operand, short_address, repeats;
+    bool short_operand, short_address, repeats, locks, in_segment;
+    bool in_memory; /* It has an operand there. */
     bool off_stack; /* Its operand is in memory, and does not depend on rsp or rbp. */
 };
 
@@ -49,6 +52,8 @@ static void prefixes_read(struct decoder *decoder)
         decoder->short_operand |= byte == 0x66;
         decoder->short_address |= byte == 0x67;
         decoder->repeats |= byte == 0xf3;
+        decoder->locks |= byte == 0xf0;
+        decoder->in_segment |= byte == 0x64 || byte == 0x65;
     }
 }
 
@@ -96,13 +101,25 @@ static void modrm_read(struct decoder *decoder, struct instruction *instruction)
     instruction->refers = mode == 0 && base == 5;
     if (instruction->refers)
         memcpy(&instruction->distance, decoder->bytes + decoder->at, 4);
-    if (base == 4)
-        base = decoder->bytes[decoder->at++] & 7u;
+    struct memory_operand *const memory = &instruction->memory;
+    decoder->in_memory = true;
+    memory->index = NO_REGISTER;
+    if (base == 4) {
+        const uint8_t sib = decoder->bytes[decoder->at++];
+        const uint8_t index = (uint8_t)((sib >> 3 & 7u) | (decoder->rex & REX_X) << 2);
+        base = sib & 7u;
+        memory->index = index != 4 ? index : NO_REGISTER;
+        memory->shift = sib >> 6;
+    }
+    memory->base =
+        mode == 0 && base == 5 ? NO_REGISTER : (uint8_t)(base | (decoder->rex & REX_B) << 3);
     decoder->off_stack = (decoder->rex & REX_B) != 0 || (base != 4 && (base != 5 || mode == 0));
-    if (mode == 1)
-        decoder->at += 1;
-    else if (mode == 2 || base == 5)
+    if (mode == 1) {
+        memory->offset = (decoder->bytes[decoder->at++] ^ 0x80) - 0x80;
+    } else if (mode == 2 || base == 5) {
+        memcpy(&memory->offset, decoder->bytes + decoder->at, 4);
         decoder->at += 4;
+    }
 }
 
 static unsigned extension(const struct decoder *decoder)
@@ -223,6 +240,13 @@ bool instruction_decode(const uint8_t *code, size_t size, struct instruction *in
     instruction->flow = flow_of(&decoder, letter);
     instruction->query = query_of(&decoder);
     instruction->stores = decoder.off_stack && is_store(&decoder);
+    const bool exchanges = decoder.table == TABLE_ONE_BYTE && (decoder.opcode & ~1u) == 0x86;
+    instruction->is_atomic =
+        decoder.in_memory && !decoder.in_segment && (decoder.locks || exchanges);
+    instruction->compares = decoder.table == TABLE_TWO_BYTES && (decoder.opcode & ~1u) == 0xb0;
+    instruction->source = exchanges || instruction->compares
+                              ? (uint8_t)(extension(&decoder) | (decoder.rex & REX_R) << 1)
+                              : NO_REGISTER;
     const bool xop =
         decoder.table == TABLE_ONE_BYTE && decoder.opcode == 0x8f && extension(&decoder) != 0;
     /* Intel and AMD disagree on the length of a jump with 16 bits. */

@@ -36,6 +36,14 @@ enum query {
     QUERY_XSAVE,
 };
 
+#define NO_REGISTER 16u
+
+/* Its address is base + (index << shift) + offset, with the values of those registers. */
+struct memory_operand {
+    uint8_t base, index, shift;
+    int32_t offset;
+};
+
 struct instruction {
     uint8_t length;
     uint8_t prefixes; /* the bytes before its opcode */
@@ -46,6 +54,9 @@ struct instruction {
     bool stores;      /* It is a common one that writes to memory, and not by way of rsp or rbp. */
     bool refers;      /* It has an operand in memory at `distance`. */
     int32_t distance; /* from the next instruction */
+    bool is_atomic, compares;     /* It locks `memory`, and not in a segment; it is `cmpxchg`. */
+    uint8_t source;               /* the register that an exchange stores, or NO_REGISTER */
+    struct memory_operand memory; /* If it `refers`, the base is the next instruction. */
 };
 
 /* instruction_decode reads at most `size` bytes. It returns false if they do not begin with a whole

@@ -393,12 +393,30 @@ bool tracer_step(struct tracee *tracee)
     return true;
 }
 
-bool tracer_stores(const struct tracee *tracee)
+/* The thread's descriptor in glibc has words that it changes atomically, and that are no locks. */
+struct memory_access tracer_access(const struct tracee *tracee)
 {
+    constexpr uint64_t DESCRIPTOR_BYTES = 2304;
+    const struct user_regs_struct *const r = &tracee->registers;
+    const uint64_t values[NO_REGISTER + 1] = {r->rax, r->rcx, r->rdx, r->rbx, r->rsp, r->rbp,
+                                              r->rsi, r->rdi, r->r8,  r->r9,  r->r10, r->r11,
+                                              r->r12, r->r13, r->r14, r->r15};
     struct instruction instruction;
     uint8_t opcode;
 
-    return processor_fetch(tracee, &instruction, &opcode) && instruction.stores;
+    if (!processor_fetch(tracee, &instruction, &opcode))
+        return (struct memory_access){};
+    const struct memory_operand *const operand = &instruction.memory;
+    const uint64_t address =
+        (instruction.refers ? (uint64_t)r->rip + instruction.length : values[operand->base]) +
+        (values[operand->index] << operand->shift) + (uint64_t)(int64_t)operand->offset;
+    return (struct memory_access){
+        .stores = instruction.stores,
+        .address = instruction.is_atomic && address - r->fs_base >= DESCRIPTOR_BYTES ? address : 0,
+        .exchanges = instruction.source != NO_REGISTER,
+        .compares = instruction.compares,
+        .stored = (uint8_t)values[instruction.source],
+        .expected = (uint8_t)r->rax};
 }
 
 void race_undo(struct tracee *tracee, int status)

@@ -136,8 +136,16 @@ uint64_t tracer_address(const struct tracee *tracee);
 void tracer_jump(struct tracee *tracee, uint64_t address);
 /* tracer_step executes that instruction. It returns false if that would cause a stop. */
 bool tracer_step(struct tracee *tracee);
-/* tracer_stores says whether it writes to memory that other threads may use. */
-bool tracer_stores(const struct tracee *tracee);
+/* tracer_access says how it uses memory. */
+struct memory_access {
+    bool stores;      /* It writes to memory that other threads may use. */
+    uint64_t address; /* of its operand, if it is atomic and may be a lock; otherwise 0 */
+    bool exchanges;   /* It is an exchange, with or without a comparison, */
+    uint8_t stored;   /* and this is the low byte of its new value. */
+    bool compares;    /* It is a compare-and-exchange, */
+    uint8_t expected; /* and this is the low byte of the value that it expects. */
+};
+struct memory_access tracer_access(const struct tracee *tracee);
 /* tracer_in_loop says whether a thread is at the address of a loop, with its registers. */
 bool tracer_in_loop(const struct tracee *tracee, const struct loop *loop);
 /* tracer_loop_recognize steps a thread from the address of a loop. If the thread loops there, with

@@ -55,6 +55,11 @@ void census_note(struct octo_world *world, const struct census_operation *operat
 
     census->operated |= operation->ok;
     census->writes |= operation->writes;
+    census->was_refused |= operation->writes && !operation->ok && !census->wrote;
+    if (operation->ok && (operation->writes || !census->writes))
+        census->worked_from = operation->began;
+    if (operation->ok && operation->writes && !census->wrote)
+        census->had_before = world->had;
     if (operation->ok && operation->writes) {
         census->wrote = true;
         census->wrote_after |= healed;
@@ -79,6 +84,33 @@ void census_note(struct octo_world *world, const struct census_operation *operat
         if (run->programs->workload != GENERATED_LOCK) /* A lock that is held refuses, too. */
             census->steady &= ~node;
     }
+}
+
+void census_write_begins(struct octo_world *world)
+{
+    run_of(world)->census->write_began = world->now;
+}
+
+void census_await(struct octo_world *world, octo_time_ns ns)
+{
+    run_of(world)->census->awaited_ns += ns;
+}
+
+static fault_set harsh_faults(const struct octo_world *world)
+{
+    return fault_counts_set(&world->had) & ~(FAULT_SET_TIMING | FAULT_SET_LAST | FAULT_SET(ACTION));
+}
+
+fault_set census_idle_faults(const struct octo_world *world)
+{
+    const struct census *const census = run_of(world)->census;
+    fault_set idle = census->writes ? harsh_faults(world) : 0;
+
+    for (enum fault_class which = 0; which < FAULT_CLASS_COUNT && census->wrote; which++) {
+        if (world->had.of[which] > census->had_before.of[which])
+            idle &= ~fault_set_of(which);
+    }
+    return idle;
 }
 
 void census_answered(struct octo_world *world, const struct generated_op *op, octo_time_ns began,
@@ -309,6 +341,11 @@ void census_observe(const struct octo_world *world, struct observations *out)
     if (census->writes && !census->wrote_after)
         observations_add(out, OBSERVED_MISSING_EVIDENCE,
                          census->wrote ? "a write after the faults" : "an acknowledged write", 1);
+    /* A seed that disturbs the start is meant to meet no data. */
+    if (census->wrote && census->was_refused && world_draws_faults(world) &&
+        programs_value(world, PROGRAMS_START) != PROGRAMS_START_FAULTY &&
+        harsh_faults(world) != 0 && census_idle_faults(world) == harsh_faults(world))
+        observations_add(out, OBSERVED_MISSING_EVIDENCE, "a write before the faults", 1);
     if (run->census->recovered_at == 0) {
         if (!census->writes && run->kind->has_clients)
             observations_add(out, OBSERVED_MISSING_EVIDENCE, "progress after the faults", 1);

@@ -25,6 +25,13 @@ struct census {
     bool asserted;                    /* An assertion of a `client` has held. */
     octo_time_ns recovered_at; /* An operation that began after healing succeeded then. 0: none. */
     struct streaks streaks;    /* once it is closed */
+
+    /* The latest write that succeeded began then. Until one has ended, any operation counts. */
+    octo_time_ns worked_from;
+    octo_time_ns write_began;       /* The first write began then. 0: none has. */
+    bool was_refused;               /* A write has ended before the first one succeeded. */
+    struct fault_counts had_before; /* The run had these faults when that succeeded. */
+    octo_time_ns awaited_ns;        /* The faults have been put off for so long, to follow it. */
 };
 
 /* An operation that has ended. */
@@ -40,6 +47,12 @@ struct census_operation {
 void census_begin(struct octo_world *world, const struct generator *generator);
 void census_close(struct octo_world *world);
 void census_note(struct octo_world *world, const struct census_operation *operation);
+/* census_write_begins follows the start of the first write. census_await notes that the faults are
+ * put off. census_idle_faults returns the classes of fault that have only preceded the first
+ * successful write. */
+void census_write_begins(struct octo_world *world);
+void census_await(struct octo_world *world, octo_time_ns ns);
+fault_set census_idle_faults(const struct octo_world *world);
 /* census_answered also follows each generated operation. */
 void census_answered(struct octo_world *world, const struct generated_op *op, octo_time_ns began,
                      const struct answer *answer);

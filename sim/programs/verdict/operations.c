@@ -211,6 +211,9 @@ static void event_credit(struct octo_world *world, const struct printed *printed
     run->judgement->history.has_final |= tail.final;
     if (printed->type == TYPE_INVOKE) {
         run->judgement->deliveries.computers[invocation->computer].pending++;
+        if (run->census->write_began == 0 &&
+            is_write(&run->judgement->history, printed, invocation))
+            census_write_begins(world);
         return;
     }
     run->judgement->deliveries.computers[invocation->computer].pending--;

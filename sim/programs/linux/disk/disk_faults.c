@@ -107,7 +107,7 @@ int64_t disk_perform(struct disk *disk, const struct fs_operation *operation, ui
 {
     enum io_fault fault = IO_FAULTS;
 
-    if (disk->volume.error_guide != NULL) {
+    if (simfs_aims_faults(&disk->volume)) {
         const struct fs_site asked = simfs_site_of(&disk->volume, operation);
         fault = fault_at(disk, &asked);
     }

@@ -60,6 +60,15 @@ struct space_threads {
     uint64_t watched[WATCHED_SITES]; /* the armed sites of generated code, or 0 */
     uint32_t scouts_left;            /* See generated.c. */
     uint32_t heat[POINTS];           /* from recent preemptions */
+    /* These are for locks.c. A word has the slot of its hash, until another one takes that. */
+    struct lock_word {
+        uint64_t address;
+        uint32_t holder;   /* the thread or goroutine that has last compared it, or 0 */
+        uint16_t releases; /* so far */
+        uint8_t free;      /* the low byte that the holder has expected */
+    } locks[256];
+    uint64_t paused_rank;      /* A thread is delayed after the release of a lock with this rank, */
+    octo_time_ns paused_until; /* until then. */
     uint8_t contexts[2048]; /* These count hits by a hash of the site, its caller and the thread. */
 };
 

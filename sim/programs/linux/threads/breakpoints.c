@@ -213,7 +213,7 @@ bool thread_execute(struct thread *thread)
     return executed;
 }
 
-bool thread_stores(const struct thread *thread)
+struct memory_access thread_access(const struct thread *thread)
 {
     struct breakpoint *const breakpoint =
         breakpoint_find(thread->process->space, tracer_address(thread->tracee));
@@ -221,8 +221,8 @@ bool thread_stores(const struct thread *thread)
 
     if (owners != 0)
         breakpoint_disarm(thread, breakpoint, owners);
-    const bool stores = tracer_stores(thread->tracee);
+    const struct memory_access access = tracer_access(thread->tracee);
     if (owners != 0)
         breakpoint_arm(thread, breakpoint, owners);
-    return stores;
+    return access;
 }

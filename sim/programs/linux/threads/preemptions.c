@@ -50,7 +50,8 @@ void preemptions_style(struct linux_model *model, uint64_t bits)
 
 bool preemptions_are_drawn(const struct linux_model *model)
 {
-    return model->settings.preempts && model->preempts_first_ppm != 0 &&
+    return model->settings.preempts &&
+           (model->preempts_first_ppm != 0 || locks_are_aimed_at(model)) &&
            (!plan_calm(model->world) || plan_branched(model->world));
 }
 
@@ -138,7 +139,6 @@ static struct preemption preemption_draw(const struct thread *thread, enum point
                                          bool before_call, uint64_t bits)
 {
     const bool at_site = point != POINT_START;
-    struct octo_world *const world = model_of(thread)->world;
     const uint64_t how = octo_mix(bits + 1), where = octo_mix(bits + 2), far = octo_mix(where);
     struct preemption drawn = {HOW_STALL, 0, delay_draw(thread->computer, octo_mix(bits + 3))};
 
@@ -169,6 +169,14 @@ static struct preemption preemption_draw(const struct thread *thread, enum point
         (is_client ? octo_mix(bits + 5) % 2 == 0 : stall_takes_process(thread, octo_mix(bits + 5))))
         drawn = (struct preemption){HOW_PROCESS, 0, stall_ns};
     drawn.delay = delay_allow(thread, point, &drawn);
+    return drawn;
+}
+
+/* The line of a plan replaces what was drawn. */
+static struct preemption preemption_settle(const struct thread *thread, struct preemption drawn)
+{
+    struct octo_world *const world = model_of(thread)->world;
+
     drawn.how = (enum preemption_how)world_value(world, VALUE_HOW, drawn.how);
     drawn.steps =
         world_value(world, VALUE_STEPS, sites_afford_steps(thread->computer, drawn.steps));
@@ -247,7 +255,8 @@ static void preemption_tell(const struct thread *thread, const struct preemption
 
 static void store_approach(struct thread *thread)
 {
-    for (uint32_t i = 0; i < STORE_STEPS && !thread_stores(thread) && thread_execute(thread); i++)
+    for (uint32_t i = 0; i < STORE_STEPS && !thread_access(thread).stores && thread_execute(thread);
+         i++)
         thread->computer->credit -= STEP_COST;
 }
 
@@ -276,13 +285,10 @@ static void thread_preempt(struct thread *thread, struct preemption preemption)
     thread->call.address = tracer_address(thread->tracee);
 }
 
-static void preempt_by_key(struct thread *thread, enum point point, const struct octo_key *key,
-                           uint64_t bits)
+static void preempt_as(struct thread *thread, const struct octo_key *key, struct preemption drawn)
 {
-    const struct preemption preemption =
-        preemption_draw(thread, point, key->detail == PLAN_PREEMPTION_BEFORE_SYSCALL, bits);
+    const struct preemption preemption = preemption_settle(thread, drawn);
 
-    thread->process->space->threads.heat[point] += HEAT;
     if (named_follow_begins(thread, key)) {
         thread_preempt(thread, (struct preemption){HOW_STALL, preemption.steps, 0});
         return;
@@ -290,6 +296,16 @@ static void preempt_by_key(struct thread *thread, enum point point, const struct
     named_place_tell(thread, key);
     thread_preempt(thread, preemption);
     named_place_tell(thread, key);
+}
+
+static void preempt_by_key(struct thread *thread, enum point point, const struct octo_key *key,
+                           uint64_t bits)
+{
+    const struct preemption drawn =
+        preemption_draw(thread, point, key->detail == PLAN_PREEMPTION_BEFORE_SYSCALL, bits);
+
+    thread->process->space->threads.heat[point] += HEAT;
+    preempt_as(thread, key, drawn);
 }
 
 static bool preempt_by_name(struct thread *thread, struct breakpoint *site)
@@ -320,6 +336,14 @@ static struct octo_key stretch_key(const struct thread *thread, uint8_t detail)
                              .identity = {(uint64_t)thread->id, thread->steps}};
 }
 
+void linux_stall_caller(struct linux_model *model, uint32_t node, octo_time_ns length_ns)
+{
+    struct thread *const thread = caller_find(model->computers[node]);
+
+    if (thread != nullptr)
+        thread->forced_ns = length_ns;
+}
+
 bool preemption_at_start(struct thread *thread)
 {
     struct linux_model *const model = model_of(thread);
@@ -331,7 +355,7 @@ bool preemption_at_start(struct thread *thread)
     const bool shares = file_use_is_shared(thread);
     const bool stalls =
         test_kind_of(model->settings.inputs)->has_stalls || client_may_stall(thread->computer);
-    if (alone && !shares && !stalls)
+    if (alone && !shares && !stalls && !model->world->is_reference)
         return false;
     if (alone && stalls)
         named_sites_arm_alone(thread);
@@ -347,10 +371,15 @@ bool preemption_at_start(struct thread *thread)
     const uint64_t chances =
         1 + (thread->call.kind == STOP_COUNTER ? thread->computer->clock->free_readings : 0);
     const uint64_t all_ppm = ppm * chances + stalls_chance_ppm(thread) + client_stall_ppm(thread);
-    if (!world_chance(model->world, &key, (uint32_t)octo_min_u64(all_ppm, CERTAIN_PPM), false,
-                      &bits))
+    const octo_time_ns forced_ns = thread->forced_ns;
+    thread->forced_ns = 0;
+    if (!world_chance(model->world, &key, (uint32_t)octo_min_u64(all_ppm, CERTAIN_PPM),
+                      forced_ns != 0, &bits))
         return false;
-    preempt_by_key(thread, POINT_START, &key, bits);
+    if (forced_ns != 0)
+        preempt_as(thread, &key, (struct preemption){HOW_STALL, 0, forced_ns});
+    else
+        preempt_by_key(thread, POINT_START, &key, bits);
     return true;
 }
 
@@ -395,6 +424,7 @@ bool preemption_at_site(struct thread *thread, struct breakpoint *site)
     struct space_threads *const threads = &thread->process->space->threads;
     const struct octo_key key = site_key(thread, site);
     const enum point point = site->is_generated ? POINT_GENERATED : POINT_FILE;
+    struct lock_chance lock = {};
     uint64_t visitor = 0, bits;
     uint32_t ppm = 0;
 
@@ -406,8 +436,14 @@ bool preemption_at_site(struct thread *thread, struct breakpoint *site)
         return true;
     if ((site->owners & (FOR_SEED | FOR_PLAN)) == 0)
         return false;
-    if ((site->owners & FOR_SEED) != 0) {
+    const bool aims = (site->owners & FOR_SEED) != 0 && locks_are_aimed_at(model_of(thread)) &&
+                      !model_of(thread)->world->start.shared;
+    if ((site->owners & FOR_SEED) != 0)
         visitor = threads->is_go ? tracer_goroutine(thread->tracee) : (uint64_t)thread->id;
+    if (aims) {
+        lock = lock_use(thread, visitor);
+        ppm = lock.ppm;
+    } else if ((site->owners & FOR_SEED) != 0) {
         uint8_t *const visits =
             &threads->contexts[octo_mix(octo_mix(site->address ^ visitor << 40) ^
                                         caller_guess(thread)) %
@@ -422,6 +458,13 @@ bool preemption_at_site(struct thread *thread, struct breakpoint *site)
         !world_chance(model_of(thread)->world, &key, ppm, false, &bits))
         return false;
     thread->held_at = site->address;
-    preempt_by_key(thread, point, &key, bits);
+    if (lock.rank == 0) {
+        preempt_by_key(thread, point, &key, bits);
+        return true;
+    }
+    struct preemption after = {HOW_STALL, lock.steps, DELAY_MOST_NS};
+    after.delay = delay_allow(thread, point, &after);
+    lock_pause(thread, lock.rank, after.delay);
+    preempt_as(thread, &key, after);
     return true;
 }

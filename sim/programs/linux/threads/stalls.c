@@ -20,9 +20,9 @@
 #define CERTAIN_PPM    1000000u
 
 enum style {
-    STYLE_PAUSES, /* All processes stop at times. No site has a breakpoint. */
+    STYLE_PAUSES, /* All processes stop at times. Only a seed of locks.c has breakpoints. */
     STYLE_PREEMPTIONS,
-    STYLE_THREADS, /* Some preemptions are stalls. Every second such seed has breakpoints. */
+    STYLE_THREADS, /* Some preemptions are stalls. */
     STYLES,
 };
 
@@ -61,8 +61,7 @@ static octo_time_ns length_draw(octo_time_ns most, uint64_t bits)
 
 bool stalls_spare_sites(const struct linux_model *model)
 {
-    return has_stalls(model) && (style_of(model) == STYLE_PAUSES ||
-                                 (style_of(model) == STYLE_THREADS && turn_of(model) % 2 == 0));
+    return has_stalls(model) && style_of(model) == STYLE_PAUSES && !locks_are_aimed_at(model);
 }
 
 /* Stalls in close succession would act like a longer one. So each is a debt, which the same time
@@ -260,6 +259,7 @@ void linux_test_begins(struct linux_model *model)
             rounds_restart(&thread->spin.rounds);
         struct space_threads *const threads = &process->space->threads;
         memset(threads->heat, 0, sizeof threads->heat);
+        memset(threads->locks, 0, sizeof threads->locks);
         memset(threads->delayed_ns, 0, sizeof threads->delayed_ns);
         sites_renew(process->space);
     }

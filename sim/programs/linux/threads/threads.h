@@ -45,8 +45,8 @@ bool breakpoint_copy_repair(struct thread *thread);
 /* thread_execute executes one instruction, even if it has a breakpoint. It returns false, and
  * disarms that breakpoint, if the instruction would cause a stop. */
 bool thread_execute(struct thread *thread);
-/* thread_stores is tracer_stores for the instruction as it is without a breakpoint. */
-bool thread_stores(const struct thread *thread);
+/* thread_access is tracer_access for the instruction as it is without a breakpoint. */
+struct memory_access thread_access(const struct thread *thread);
 /* breakpoints_forget follows the removal of a span of memory, and breakpoints_inherit a fork. */
 void breakpoints_forget(struct address_space *space, struct span span);
 void breakpoints_inherit(struct address_space *child, const struct address_space *parent);
@@ -155,6 +155,21 @@ bool preemption_at_site(struct thread *thread, struct breakpoint *site);
 void preemption_before_call(struct thread *thread, uint64_t from);
 /* preemption_leave takes a thread past the site at which it was preempted, if it is still there. */
 void preemption_leave(struct thread *thread);
+
+/* ---- locks.c --------------------------------------------------------------------------------- */
+
+/* locks_are_aimed_at says whether this seed preempts threads where they release a lock, and at no
+ * other site. */
+bool locks_are_aimed_at(const struct linux_model *model);
+/* lock_use follows the hit of a site by a thread or goroutine. lock_pause follows a preemption that
+ * it has offered. */
+struct lock_chance {
+    uint32_t ppm;   /* of a preemption */
+    uint32_t steps; /* after so many instructions */
+    uint64_t rank;  /* 0: there is no chance */
+};
+struct lock_chance lock_use(const struct thread *thread, uint64_t visitor);
+void lock_pause(const struct thread *thread, uint64_t rank, octo_time_ns delay);
 
 /* ---- stalls.c: these do nothing unless the scenario has a `test` ---- */
 
