@@ -38,8 +38,8 @@ struct fs_volume {
     /* If this is set, it turns the drawn chance of a power loss at an operation into its own.
      * Power losses then also favour the outcomes that need the fewest tries. */
     uint32_t (*guide)(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm);
-    bool tears; /* With a guide, power losses damage every unsynced write that they can. */
-    bool keeps_names;           /* Power losses keep every change of a name. */
+    bool tears;       /* With a guide, power losses damage every unsynced write that they can. */
+    bool keeps_names; /* Power losses keep every change of a name. */
     const struct fs_veto *veto; /* may be NULL */
     /* If this is set, it hears of each file that a power loss or rot has harmed. */
     void (*harmed)(struct fs_volume *volume, enum octo_fault fault, const char *path);

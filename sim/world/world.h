@@ -102,7 +102,7 @@ struct octo_world {
     struct fault_counts had, prevented;
     bool is_reference;   /* It is the reference run of programs, or a plan of that. */
     bool draws_no_fault; /* Only the decisions that are forced inject anything. */
-    uint32_t elections; /* The engine counts these. */
+    uint32_t elections;  /* The engine counts these. */
     uint32_t crashes, restarts;
     uint64_t deliveries;
     uint64_t streamed; /* These deliveries were on streams, which cannot repeat or alter them. */
