@@ -475,6 +475,15 @@ class Snapshots(Directory):
         self.assertEqual((summary["last"], summary["floor_index"]), (0, 43))
         self.agree(summary)
 
+    def test_a_snapshot_below_a_lost_one_founds_the_log(self):
+        self.made("segment 65536 format install 1 40 append 3 20")
+        (self.path / "snapshot-0000000001").unlink()
+        lost, self.path = self.path, self.home / "again"
+        self.made(f"segment 65536 load {lost} boot append 9 10 snapshot 2 5 append 1 10")
+        summary = self.look(1)[2]
+        self.assertEqual((summary["unfounded"], summary["base"], summary["last"]), (False, 5, 10))
+        self.agree(summary)
+
     def test_identity_lost_and_found_through_a_snapshot(self):
         self.taken()
         (self.path / "identity").unlink()

@@ -225,12 +225,13 @@ static enum meaning entry_take(struct log *log, const struct record *record)
     return MEANS_TAKEN;
 }
 
-/* A base record at the existing snapshot also replaces a log whose own snapshot is missing. */
+/* A base record that the existing snapshot covers also replaces a log whose own one is missing. */
 static enum meaning base_take(struct log *log, const struct record *record)
 {
     enum meaning meaning = MEANS_BASE;
 
-    if (record->index == log->snapshot.index && record->chain == log->snapshot.chain) {
+    if (record->index < log->snapshot.index ||
+        (record->index == log->snapshot.index && record->chain == log->snapshot.chain)) {
         log->base = log->snapshot;
     } else if (record->index > log->base.index) {
         log->base = (struct position){record->index, record->term, record->chain};
