@@ -258,7 +258,10 @@ class LostUpdate(Threads):
         (self.folder / name).write_text(text)
         if build:
             self.build(*build, name)
-        self.tool("octo-sim", "--seeds", "1..24", "--stall", 0, "--", *command, status=1, env={"OCTO_CACHE": str(self.folder / "cache")})
+        done = self.tool("octo-sim", "--seeds", "1..24", "--stall", 0, "--keep-going", "--json", "--", *command, status=1,
+                         env={"OCTO_CACHE": str(self.folder / "cache")})
+        self.assertEqual({run["verdict"] for run in map(json.loads, done.stdout.splitlines()) if "verdict" in run},
+                         {"ok", "broken"})
 
     def test_c(self):
         self.found("count.c", """#include <pthread.h>

@@ -6,7 +6,7 @@ import unittest
 from test_findings import Findings
 
 # This start replaces the journal in two steps, between which it does not exist.
-MIGRATES = """if [ -e journal ]; then cp journal copy && sync copy && {} mv copy journal && sync . || exit 1; fi"""
+MIGRATES = """if [ -e journal ]; then cp journal copy && sync copy && rm journal && mv copy journal && sync . || exit 1; fi"""
 
 
 class Untested(Findings):
@@ -54,9 +54,12 @@ class Untested(Findings):
         self.assertTrue(self.gap("need a run without faults that passes"))
 
     def test_a_step_run_finds_a_short_window_and_its_plan_replays(self):
-        self.server(MIGRATES.format("rm journal &&"), **{"disk-errors": "off"})
+        """Seeds may find it too. Only their failures count as `broken`."""
+        self.server(MIGRATES, **{"disk-errors": "off"})
         (defect,) = self.find("1..6")
         self.assertEqual(defect["title"], "an acknowledged write is lost")
+        self.assertFalse(self.gap("need a run without faults that passes"))
+        self.assertGreater(defect["runs"], self.summary["broken"])
         self.tool("octo-sim", defect["plan"], "--strict", status=1)
 
     def test_step_runs_resume_are_shared_and_begin_again_after_a_change(self):
