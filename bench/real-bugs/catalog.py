@@ -16,7 +16,8 @@ REPLAY_FIXED = "replay-fixed"  # a key of a bug whose symptom does not tell its 
 SCENARIO = "scenario.yaml"
 MANIFEST = "test.toml"
 FLAKY = "flaky"  # the kind whose tests are those of the projects themselves
-SECONDS, SECONDS_OF_KIND = 60, {"replicated": 120, "servers": 120, "unseen": 120}  # of CPU time, for a search
+SECONDS = 60  # of CPU time, for a search
+SECONDS_OF_KIND = {"replicated": 120, "servers": 120, "unseen": 120, "maintenance": 300}
 MANIFEST_KEYS: dict[str, type] = {
     "bugs": list, "debian": list, "pypi": list, "npm": list, "npm-before": datetime.date, "go": list,
     "go-programs": list, "go-replace": list, "go-tags": list, "cgo": bool, "cargo": dict, "opt-level": int,

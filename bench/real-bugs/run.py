@@ -61,7 +61,7 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
         help="give each scenario this key of the section `programs`, as in disk-errors=off; may be repeated")
     add("--first-seed", type=int, default=1, metavar="N", help="default: 1")
     add("--seconds", type=float, metavar="S",
-        help="the CPU time for each search; default: 120 for replicated, servers and unseen, and otherwise 60")
+        help="the CPU time for each search; default: 300 for maintenance, 120 for replicated, servers and unseen, else 60")
     add("--at-least", type=int, default=0, metavar="N", help="fail if fewer bugs are found")
     add("--jobs", type=int, default=1, metavar="N", help="so many bugs at a time; default: 1")
     add("--cache", type=pathlib.Path, default=default_folder(), metavar="FOLDER", help="default: %(default)s")
