@@ -81,6 +81,7 @@ sim_sources = elf_sources + files(
   'files/power_loss.c',
   'files/rot.c',
   'files/volume.c',
+  'findings/choice.c',
   'findings/copies.c',
   'findings/entries.c',
   'findings/findings.c',

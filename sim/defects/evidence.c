@@ -1,7 +1,7 @@
 #include "sim/defects/evidence.h"
 
 const char *const evidence_kinds[] = {"action", "operation", "fault", "step",
-                                      "limit",  "file",      nullptr};
+                                      "limit",  "probe",     "file",  nullptr};
 
 static int item_order(const struct evidence_item *a, const struct evidence_item *b)
 {

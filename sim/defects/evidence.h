@@ -12,18 +12,22 @@
  *     kind        name                   due                 done               weight
  *     ACTION      its name               EVIDENCE_ bits      1: has succeeded
  *     OPERATION   its function           the same            the same
+ *                 or a kind of command   0                   the same
  *     FAULT       the words of a class   EVIDENCE_TRIED      1: has met data
  *     STEP        of a program_step      its faults          those tried        its weight
  *     LIMIT       a whole gap
+ *     PROBE       its name                                   1: was hit
  *     FILE        a source file          its functions       those reached      unreached bytes
  *
- * A table whose runs were measured has the file EVIDENCE_MEASURED. */
+ * A table whose runs were measured has the file EVIDENCE_MEASURED. One of linked code has a probe
+ * of that name, because an empty table means that no run was made. */
 enum evidence_kind : uint8_t {
     EVIDENCE_ACTION,
     EVIDENCE_OPERATION,
     EVIDENCE_FAULT,
     EVIDENCE_STEP,
     EVIDENCE_LIMIT,
+    EVIDENCE_PROBE,
     EVIDENCE_FILE,
 };
 extern const char *const evidence_kinds[]; /* their names in state.txt, up to NULL */

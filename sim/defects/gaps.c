@@ -23,10 +23,14 @@ static const struct naming {
      "search longer, or see whether --try passes"},
     {EVIDENCE_OPERATION, EVIDENCE_TRIED, "operations that have never succeeded",
      "search longer, or see whether --try passes"},
+    {EVIDENCE_OPERATION, 0, "commands that never succeeded in the latest search",
+     "let the tests generate arguments that fit the state"},
     {EVIDENCE_ACTION, 0, "actions that have never run",
      "give them a target, and turn them on under 'faults'"},
     {EVIDENCE_FAULT, EVIDENCE_TRIED, "faults that have only come before the first write",
      "search longer, or let 'ready' wait until a write succeeds"},
+    {EVIDENCE_PROBE, 0, "probes that the latest search never hit",
+     "search longer, or add the commands and faults that lead there"},
 };
 
 static struct octo_text gap_begin(struct gaps *gaps)
@@ -106,7 +110,7 @@ static void files_add(const struct evidence *evidence, struct gaps *gaps)
         if (shown == 0)
             out = gap_begin(gaps);
         octo_text_add(&out, "%s%.120s (%" PRIu64 " of %" PRIu64 " functions)",
-                      shown == 0 ? "code that no run has reached, most of it in " : ", ",
+                      shown == 0 ? "code that no measured run has reached, most of it in " : ", ",
                       next->name, next->due - next->done, next->due);
         before = next;
     }
@@ -117,6 +121,10 @@ static void files_add(const struct evidence *evidence, struct gaps *gaps)
 void evidence_gaps(const struct evidence *evidence, struct gaps *gaps)
 {
     gaps->count = 0;
+    if (evidence->count == 0 && evidence->programs == 0) {
+        struct octo_text out = gap_begin(gaps);
+        octo_text_add(&out, "unknown, because the list has no record of it yet; search again");
+    }
     for (size_t i = 0; i < sizeof namings / sizeof namings[0]; i++)
         names_add(evidence, &namings[i], gaps);
     for (size_t i = 0; i < evidence->count && gaps->count < GAPS_MAX - 2; i++) {

@@ -87,19 +87,28 @@ static uint64_t runs_join(const struct merge *merge, bool undecided)
     return octo_max_u64(apart, inherited) + added;
 }
 
+static int lack_order(const struct evidence *a, const struct evidence *b)
+{
+    const struct evidence_item *const left = evidence_lack(a), *const right = evidence_lack(b);
+
+    return left == nullptr || right == nullptr
+               ? order(left != nullptr, right != nullptr)
+               : ORDER_BY(order(left->kind, right->kind), strcmp(left->name, right->name));
+}
+
 /* A fork has searched with newer programs than the list. If forks differ, the merge must not be
  * greener than any of them. */
 static int evidence_order(const struct merge *merge, const struct source *a, const struct source *b)
 {
     const struct evidence *const left = &a->list->evidence, *const right = &b->list->evidence;
 
-    return ORDER_BY(order(is_fork(merge, a), is_fork(merge, b)),
-                    order(evidence_lack(left) != nullptr, evidence_lack(right) != nullptr),
+    return ORDER_BY(order(is_fork(merge, a), is_fork(merge, b)), lack_order(left, right),
                     order(left->count > 0, right->count > 0),
                     order(left->programs, right->programs));
 }
 
-/* Without a reference run, only the forks of one merge are taken to have had the same programs. */
+/* Without a reference run, only the forks of one merge are taken to have had the same programs. So
+ * a success in another list does not make up for a lack. */
 static void evidence_merge(struct merge *merge)
 {
     const struct source *const end = merge->sources + merge->source_count;
@@ -111,8 +120,11 @@ static void evidence_merge(struct merge *merge)
     evidence_clear(evidence);
     evidence->programs = best->list->evidence.programs;
     for (const struct source *one = merge->sources; one < end; one++) {
+        const bool is_alike = is_fork(merge, best)
+                                  ? is_fork(merge, one)
+                                  : lack_order(&one->list->evidence, &best->list->evidence) == 0;
         if (one->list->evidence.programs == evidence->programs &&
-            (evidence->programs != 0 || is_fork(merge, one) == is_fork(merge, best)))
+            (evidence->programs != 0 || is_alike))
             evidence_join(evidence, &one->list->evidence);
     }
 }

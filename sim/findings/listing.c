@@ -230,11 +230,10 @@ void listing_markdown(const struct findings *findings, size_t bytes, FILE *out)
     if (omitted > 0)
         fprintf(page, "The list has %zu more, for which there is no space here.\n\n", omitted);
     const struct gaps *const gaps = tested_gaps(findings);
-    if (gaps != nullptr)
-        fprintf(page, "### Not tested\n\n%s", gaps->count == 0 ? TESTED_NO_GAP ".\n" : "");
-    for (size_t i = 0; gaps != nullptr && i < gaps->count; i++)
+    fprintf(page, "### Not tested\n\n%s", gaps->count == 0 ? TESTED_NO_GAP ".\n" : "");
+    for (size_t i = 0; i < gaps->count; i++)
         markdown_span(page, "- ", gaps->texts[i], "\n");
-    fputs(gaps != nullptr ? "\n" : "", page);
+    fputc('\n', page);
     char *const text = buffer_take(&buffer);
     fputs(text, out);
     free(text);

@@ -1,6 +1,6 @@
 /* The loop of --findings and of a farm: it gives each idle worker a seed, or the task that a list
  * needs. */
-#include "sim/findings/loop.h"
+#include "sim/findings/seats.h"
 
 #include "common/text/text.h"
 #include "oracle/verdict/verdict.h"
@@ -25,33 +25,6 @@ struct ticket {
     bool is_fed; /* It is a seed of the feed, which needs no seat. */
     alignas(uint64_t) unsigned char fed[LOOP_TASK_BYTES];
     struct assignment assignment;
-};
-
-/* A worker takes the seeds of one group, because they share their start. Seats, the loop and the
- * list count the seeds by their places, which order_seed maps. */
-struct seat {
-    struct assignment assignment; /* The kind of its task is 0 while the worker is idle. */
-    uint32_t list;
-    uint64_t began_ns;
-    uint64_t place; /* of the task's seed */
-    uint64_t next_seed, seeds_left;
-    struct timespec saved; /* when the task has last saved its plan */
-};
-
-struct loop {
-    const struct loop_feed *feed;
-    struct findings *findings; /* the list at hand; see list_select */
-    struct defect_store store;
-    uint32_t list;
-    struct search *search;
-    struct verify_seeds *verified; /* The verifications share their search. */
-    struct seat *seats;
-    uint32_t jobs;
-    uint64_t ends_ns;               /* 0: there is no limit */
-    uint64_t next_seed, seeds_left; /* that no worker has taken */
-    bool is_feeding;                /* The feed may have more seeds. */
-    uint64_t looked_ns, published_ns;
-    uint32_t published; /* the list that was saved last */
 };
 
 static struct findings *list_select(struct loop *loop, uint32_t list)
@@ -90,114 +63,6 @@ static uint64_t spent_ns(const struct loop *loop, enum task_kind like)
     return spent;
 }
 
-/* ---- Seeds ----------------------------------------------------------------------------------- */
-
-static bool is_linked(const struct findings *findings)
-{
-    return findings->program->arguments.options.host != OCTO_SIM_HOST_PROGRAMS;
-}
-
-static bool seeds_remain(const struct loop *loop)
-{
-    bool remain = loop->seeds_left > 0 || loop->is_feeding;
-
-    for (uint32_t i = 0; i < loop->jobs; i++)
-        remain |= loop->seats[i].seeds_left > 0;
-    return remain && !loop->findings->cannot_start;
-}
-
-static void seed_choose(struct loop *loop, struct seat *seat)
-{
-    struct defect_list *const list = &loop->findings->list;
-    struct seat *owner = seat;
-
-    if (seat->seeds_left == 0)
-        seat->next_seed = loop->next_seed;
-    for (; loop->seeds_left > 0 &&
-           (seat->seeds_left == 0 ||
-            (loop->next_seed == seat->next_seed + seat->seeds_left &&
-             order_group(list, loop->next_seed) == order_group(list, seat->next_seed)));
-         loop->seeds_left--, loop->next_seed++)
-        seat->seeds_left++;
-    for (uint32_t i = 0; owner->seeds_left == 0; i++)
-        owner = &loop->seats[i];
-    owner->seeds_left--;
-    seat->place = owner->next_seed++;
-    const uint64_t seed = order_seed(list, seat->place);
-    seat->assignment.task = (struct task){TASK_SEED, .seed = seed};
-    if (!is_linked(loop->findings)) /* See rerun_prepare. */
-        seat->assignment.task.steering = list_steer(list, seed);
-}
-
-/* Without a limit of time, the list must not depend on the clock, so each run costs 1. */
-static enum turn turn_choose(const struct loop *loop, bool has_step)
-{
-    const struct findings *const findings = loop->findings;
-    const struct tested *const tested = &findings->tested;
-    const bool is_timed = loop->ends_ns != 0;
-    uint64_t costs[TURNS] = {[TURN_SEED] = findings->sums.runs, [TURN_STEP] = tested->step_runs};
-
-    if (is_timed) {
-        costs[TURN_SEED] = findings->searched_ns - tested->cheap_ns;
-        costs[TURN_STEP] = findings->stepped_ns;
-        costs[TURN_CHEAP] = tested->cheap_ns;
-    }
-    for (const struct seat *seat = loop->seats; seat < loop->seats + loop->jobs; seat++) {
-        const struct task *const task = &seat->assignment.task;
-        if (task->kind == TASK_SEED || task->kind == TASK_REFERENCE)
-            costs[task->kind == TASK_REFERENCE ? TURN_STEP
-                  : task->steering.is_brief    ? TURN_CHEAP
-                                               : TURN_SEED] +=
-                is_timed ? sim_clock_ns() - seat->began_ns : 1;
-    }
-    return turn_next(
-        costs, (const bool[TURNS]){[TURN_STEP] = has_step, [TURN_CHEAP] = tested->costly != 0});
-}
-
-/* Chooses the next run of the search. False: the seeds of a new list wait for the reference run, so
- * that its failure is the first entry. */
-static bool run_choose(struct loop *loop, struct seat *seat)
-{
-    const struct defect_list *const list = &loop->findings->list;
-    struct tested *const tested = &loop->findings->tested;
-    struct task *const task = &seat->assignment.task;
-
-    if (tested->reference == REFERENCE_DUE) {
-        tested->reference = REFERENCE_RUNS;
-        *task = (struct task){.kind = TASK_REFERENCE};
-        return true;
-    }
-    if (tested->reference == REFERENCE_RUNS && list->runs == 0)
-        return false;
-    const uint64_t step = tested->reference == REFERENCE_ENDED
-                              ? evidence_next_step(&list->evidence, &list->shard, &tested->begun)
-                              : 0;
-    const enum turn turn = turn_choose(loop, step != 0);
-    if (turn == TURN_STEP) {
-        (void)keys_add(&tested->begun, step);
-        *task = (struct task){TASK_REFERENCE, .steering = {.step = step}};
-        return true;
-    }
-    seed_choose(loop, seat);
-    task->steering.classes |= turn == TURN_CHEAP ? tested->costly : 0;
-    task->steering.is_brief = turn == TURN_CHEAP;
-    return true;
-}
-
-/* The next command begins with the lowest seed that has not ended, so that it skips none. */
-static void seeds_note(struct loop *loop)
-{
-    uint64_t lowest = loop->next_seed;
-
-    for (const struct seat *seat = loop->seats; seat < loop->seats + loop->jobs; seat++) {
-        if (seat->assignment.task.kind == TASK_SEED)
-            lowest = octo_min_u64(lowest, seat->place);
-        if (seat->seeds_left > 0)
-            lowest = octo_min_u64(lowest, seat->next_seed);
-    }
-    loop->findings->list.next_seed = octo_max_u64(loop->findings->list.next_seed, lowest);
-}
-
 /* ---- The callbacks of the search ------------------------------------------------------------- */
 
 static const struct omission *omission_of(const struct loop *loop, const struct ticket *ticket)
@@ -219,8 +84,9 @@ static bool work(void *context, const struct search_worker *worker, const void *
         return feed->work(feed->search.context, worker, ticket->fed, omission_of(loop, ticket),
                           result);
     const struct findings *const findings = feed->lists[ticket->list];
-    const struct errand errand = {findings->program, &findings->folder, &findings->list,
-                                  loop->verified, &ticket->assignment};
+    const struct errand errand = {findings->program,   &findings->folder,
+                                  &findings->list,     loop->verified,
+                                  &ticket->assignment, &loop->kinds[worker->number]};
 
     return task_perform(&errand, worker, result);
 }
@@ -289,6 +155,7 @@ static enum search_answer fed_take(struct loop *loop, const struct search_run *r
         (void)failures_take(findings, task, &result);
     }
     seed_count(findings, outcome.run, task->steering);
+    tested_kinds_take(findings, outcome.kinds);
     changes_settle(loop, task, outcome.run);
     return answer;
 }
@@ -305,7 +172,7 @@ static bool rerun_prepare(const struct loop *loop, struct seat *seat, struct tic
     const bool differs =
         (steering.classes & fault_counts_set(&run->faults)) != 0 || steering.rules != 0;
 
-    if (task->kind != TASK_SEED || !is_linked(findings) || !is_first || !differs ||
+    if (task->kind != TASK_SEED || !findings_are_linked(findings) || !is_first || !differs ||
         sim_time_left_ns(findings->program) == 0)
         return false;
     task->steering = steering;
@@ -354,8 +221,10 @@ static enum search_answer take(void *context, const struct search_run *run)
                         rerun_prepare(loop, seat, ticket, &result->run);
     if (!reruns)
         seat->assignment.task = (struct task){};
-    if (task->kind == TASK_SEED)
+    if (task->kind == TASK_SEED) {
         seeds_note(loop);
+        tested_kinds_take(findings, &result->kinds);
+    }
     changes_settle(loop, task, &result->run);
     if (reruns)
         return SEARCH_REPEAT;
@@ -431,11 +300,14 @@ static bool goes_on(void *context)
     return goes && *feed->stop == 0;
 }
 
+/* A failure of `text` says nothing about the run. */
 static bool excuses(void *context, uint32_t worker, int status, bool exceeded)
 {
-    const struct search_settings *const own = &((const struct loop *)context)->feed->search;
+    const struct loop *const loop = context;
+    const struct search_settings *const own = &loop->feed->search;
 
-    return own->excuses != nullptr && own->excuses(own->context, worker, status, exceeded);
+    return (own->excuses != nullptr && own->excuses(own->context, worker, status, exceeded)) ||
+           kinds_broke_run(&loop->kinds[worker]);
 }
 
 /* ---- The stages ------------------------------------------------------------------------------ */
@@ -628,6 +500,8 @@ static bool loop_work(struct loop *loop)
     loop->is_feeding = feed->next != nullptr;
     loop->verified = verify_seeds_create();
     host_memory_require((loop->seats = calloc(loop->jobs, sizeof *loop->seats)) != nullptr);
+    const size_t kinds_bytes = loop->jobs * sizeof *loop->kinds;
+    host_memory_require((loop->kinds = sim_shared_map(kinds_bytes)) != nullptr);
     if (lists_begin(loop))
         tasks_run(loop);
     search_close(loop->search);
@@ -635,6 +509,7 @@ static bool loop_work(struct loop *loop)
     for (uint32_t i = 0; i < feed->list_count; i++)
         tested_end(feed->lists[i]);
     verify_seeds_destroy(loop->verified);
+    sim_shared_unmap(loop->kinds, kinds_bytes);
     free(loop->seats);
     return true;
 }

@@ -21,7 +21,8 @@ struct loop_seed {
 /* A run that has ended, as the feed has understood it. `run` is NULL if it has no verdict. */
 struct loop_outcome {
     const struct run_result *run;
-    const struct cause *cause; /* as cause_survey has left it */
+    const struct cause *cause;         /* as cause_survey has left it */
+    const struct command_kinds *kinds; /* of the worker's runs so far */
 };
 
 struct loop_feed {

@@ -174,8 +174,6 @@ static void defects_write(const struct findings *findings, bool new_first,
 
 static void gaps_write(const struct gaps *gaps, FILE *out)
 {
-    if (gaps == nullptr)
-        return;
     fprintf(out, "<section><h2>Not tested</h2>%s", gaps->count == 0 ? "<p>" TESTED_NO_GAP "." : "");
     for (size_t i = 0; i < gaps->count; i++)
         element_write(out, "<p>&ndash; ", gaps->texts[i], "\n");

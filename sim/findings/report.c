@@ -229,10 +229,15 @@ void report_list(const struct findings *findings, FILE *out)
                 ? " was edited, so it is not up to date"
                 : "");
     report_rows(list, out);
+    report_gaps(findings, out);
+}
+
+void report_gaps(const struct findings *findings, FILE *out)
+{
     const struct gaps *const gaps = tested_gaps(findings);
-    if (gaps != nullptr)
-        fprintf(out, "\nNot tested:%s\n", gaps->count == 0 ? " " TESTED_NO_GAP "." : "");
-    for (size_t i = 0; gaps != nullptr && i < gaps->count; i++)
+
+    fprintf(out, "\nNot tested:%s\n", gaps->count == 0 ? " " TESTED_NO_GAP "." : "");
+    for (size_t i = 0; i < gaps->count; i++)
         fprintf(out, "  - %s\n", gaps->texts[i]);
 }
 
@@ -318,7 +323,7 @@ void findings_json(struct octo_json *object, const struct findings *findings)
     octo_json_close(&list);
     const struct gaps *const gaps = tested_gaps(findings);
     list = octo_json_open_list(object, "not_tested");
-    for (size_t i = 0; gaps != nullptr && i < gaps->count; i++)
+    for (size_t i = 0; i < gaps->count; i++)
         octo_json_text(&list, nullptr, gaps->texts[i]);
     octo_json_close(&list);
     octo_json_number(object, "step_runs", findings->tested.step_runs);

@@ -33,7 +33,9 @@ struct findings {
     uint64_t searched_ns, stepped_ns, minimized_ns, verified_ns;
     struct tested {
         enum { REFERENCE_NONE = 0, REFERENCE_DUE, REFERENCE_RUNS, REFERENCE_ENDED } reference;
-        struct evidence early;         /* Seeds add to this until the reference run has ended. */
+        struct evidence early;         /* Runs add to this, */
+        bool is_current;               /* until the list's evidence is known to be today's. */
+        struct command_kinds kinds;    /* of linked code */
         struct keys begun;             /* the step runs of this command */
         uint64_t step_runs;            /* that have ended */
         uint64_t cheap_runs, cheap_ns; /* These are among the seeds. */
@@ -43,6 +45,11 @@ struct findings {
     bool cannot_start;      /* The test of `-- COMMAND` does not run. */
     struct run_result last; /* is that run */
 };
+
+static inline bool findings_are_linked(const struct findings *findings)
+{
+    return findings->program->arguments.options.host != OCTO_SIM_HOST_PROGRAMS;
+}
 
 /* findings_name (findings.c) writes what tells the list of a command from those of other tests. */
 void findings_name(const struct sim_program *program, char name[OCTO_SIGNATURE_BYTES]);
@@ -66,7 +73,7 @@ void seed_count(struct findings *findings, const struct run_result *run, struct 
 void reference_count(struct findings *findings, const struct task *task,
                      const struct task_result *result);
 
-/* ---- tested.c: the evidence of a list of programs -------------------------------------------- */
+/* ---- tested.c: the evidence of a list -------------------------------------------------------- */
 
 /* tested_begin precedes the first task and any fork. Only with `has_own_seeds` is there a reference
  * run. tested_end follows the last task. */
@@ -76,8 +83,10 @@ void tested_end(struct findings *findings);
 void tested_run_take(struct findings *findings, const struct run_result *run, bool is_reference);
 void tested_reference_take(struct findings *findings, const struct task_result *result);
 
-/* tested_gaps returns what the list has not tested, until the next call. NULL: Octo does not
- * measure that for this kind of test. */
+/* tested_kinds_take follows a seed of linked code. */
+void tested_kinds_take(struct findings *findings, const struct command_kinds *more);
+
+/* tested_gaps returns what the list has not tested, until the next call. */
 const struct gaps *tested_gaps(const struct findings *findings);
 #define TESTED_NO_GAP "Octo knows of no gap"
 
@@ -139,6 +148,7 @@ bool report_warns(const struct defect_list *list);
 void report_headline(const struct defect_list *list, FILE *out);
 void report_row(const struct defect_list *list, const struct defect *defect, FILE *out);
 void report_rows(const struct defect_list *list, FILE *out); /* by rank, without a headline */
+void report_gaps(const struct findings *findings, FILE *out);
 void report_list(const struct findings *findings, FILE *out);
 void report_search(const struct findings *findings, FILE *out);
 

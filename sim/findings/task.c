@@ -275,7 +275,15 @@ bool task_perform(const struct errand *errand, const struct search_worker *worke
         request.options = &options;
         request.omission = &assignment->omission;
         request.survey = &survey;
-        return search_make_seed(worker, request, &result->run);
+        const bool watches = task->kind == TASK_SEED && options.host != OCTO_SIM_HOST_PROGRAMS;
+        kinds_watch(watches ? errand->kinds : nullptr);
+        do {
+            if (!search_make_seed(worker, request, &result->run))
+                return false;
+        } while (kinds_broke_run(errand->kinds));
+        kinds_watch(nullptr);
+        result->kinds = *errand->kinds;
+        return true;
     }
     const struct child child = {errand, memfd_create("messages", MFD_CLOEXEC)};
     const int status = run_in_child(child_work, &child, report, sizeof *report);

@@ -6,6 +6,7 @@
 #include "sim/findings/folder.h"
 #include "sim/main/run/verify.h"
 #include "sim/run/search/search.h"
+#include "sim/workload/kinds.h"
 
 /* A task as a worker gets it. Neither this nor its result has pointers. */
 struct assignment {
@@ -19,7 +20,8 @@ struct assignment {
 
 struct task_result {
     struct task_report report;
-    struct run_result run; /* of the tasks up to TASK_AIM */
+    struct run_result run;      /* of the tasks up to TASK_AIM */
+    struct command_kinds kinds; /* of the same tasks: those of the errand */
     /* The reference run has shown these steps, and `report.proof.programs`. */
     struct step_listing {
         uint32_t count;
@@ -34,6 +36,7 @@ struct errand {
     const struct defect_list *list; /* as it was when the worker started */
     struct verify_seeds *verified;  /* may be NULL */
     const struct assignment *assignment;
+    struct command_kinds *kinds; /* A seed of linked code adds to these. */
 };
 
 /* ---- task.c ---------------------------------------------------------------------------------- */

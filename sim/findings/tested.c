@@ -1,8 +1,9 @@
-/* This keeps the evidence of a list: what the runs of programs have tested. */
+/* This keeps the evidence of a list: what its runs have tested. */
 #include "sim/findings/session.h"
 
 #include "sim/base/texts.h"
 #include "sim/coverage/coverage.h"
+#include "sim/scenario/user_code.h"
 
 /* Reading a program's functions takes up to so long for each byte of its file. */
 constexpr uint64_t COVERAGE_BYTE_NS = 40;
@@ -12,11 +13,20 @@ constexpr size_t FILE_NAME_BYTES = 60;
 
 static struct evidence *evidence_of(struct findings *findings)
 {
-    const struct tested *const tested = &findings->tested;
+    return findings->tested.is_current ? &findings->list.evidence : &findings->tested.early;
+}
 
-    return tested->reference == REFERENCE_DUE || tested->reference == REFERENCE_RUNS
-               ? &findings->tested.early
-               : &findings->list.evidence;
+/* From now on, runs add to the list's evidence. That stays only if it is of the same `programs`,
+ * and with 0 nothing says so. */
+static void evidence_renew(struct findings *findings, uint64_t programs)
+{
+    struct evidence *const evidence = &findings->list.evidence;
+
+    if (evidence->programs != programs || programs == 0)
+        evidence_clear(evidence);
+    evidence->programs = programs;
+    evidence_join(evidence, &findings->tested.early);
+    findings->tested.is_current = true;
 }
 
 static void item_add(struct evidence *evidence, struct evidence_item item, const char *name,
@@ -33,6 +43,41 @@ static bool action_counts(const struct programs *programs, const struct programs
 {
     return action->effect != ACTION_CHECKS && action->request.kind != OCTO_SIM_KIND_OFF &&
            !programs_may_fail(programs, action->name);
+}
+
+/* ---- Linked code ----------------------------------------------------------------------------- */
+
+/* Notes the probes that `run` is the first to hit, or with NULL all probes. Those of the kernel
+ * matter only if it is the code under test. */
+static void probes_note(struct findings *findings, const struct run_result *run)
+{
+    const struct sim_sums *const sums = &findings->sums;
+    const struct evidence_item probe = {EVIDENCE_PROBE, .done = run != nullptr};
+    const bool is_kernel =
+        findings->program->machine == &octo_machine_kv && user_engine() == nullptr;
+
+    for (uint32_t i = 0; octo_own_mark_text(i) != nullptr; i++) {
+        if (run == nullptr ||
+            (run->sim.own_marks[i] != 0 && run->sim.own_marks[i] == sums->own_probes[i]))
+            item_add(evidence_of(findings), probe, octo_own_mark_text(i), SIZE_MAX);
+    }
+    for (enum octo_mark i = 0; i < OCTO_MARK_COUNT && is_kernel; i++) {
+        if (run == nullptr || (run->sim.marks[i] != 0 && run->sim.marks[i] == sums->probes[i]))
+            item_add(evidence_of(findings), probe, octo_mark_text(i), SIZE_MAX);
+    }
+}
+
+/* Kinds that were abandoned are no gap. */
+void tested_kinds_take(struct findings *findings, const struct command_kinds *more)
+{
+    struct command_kinds *const kinds = &findings->tested.kinds;
+
+    kinds_merge(kinds, more);
+    for (uint32_t i = 0; i < kinds->count && findings_are_linked(findings); i++)
+        item_add(evidence_of(findings),
+                 (struct evidence_item){EVIDENCE_OPERATION,
+                                        .done = kinds->kinds[i].succeeded || kinds->abandoned},
+                 kinds->kinds[i].name, SIZE_MAX);
 }
 
 /* ---- The beginning and the end --------------------------------------------------------------- */
@@ -72,18 +117,39 @@ static void coverage_begin(const struct sim_arguments *arguments)
         coverage_close();
 }
 
+/* Returns what a search leaves out if it has no reference run, or NULL. */
+static const char *seeds_limit(const struct octo_sim_options *options)
+{
+    if (options_kind(options)->ends_with_command)
+        return "faults other than delays; a scenario adds crashes, partitions and faults of disks";
+    if (options->faults == OCTO_SIM_FAULTS_NONE)
+        return "faults that the scenario does not state; choose another mix than 'none'";
+    if (options_kind(options)->tests_storage)
+        return "each fault at every file operation, since seeds draw only some; run --sweep";
+    return programs_have_reference(options) ? "the run without faults, and faults at the programs' "
+                                              "steps; run octo-sim --findings"
+                                            : nullptr;
+}
+
 void tested_begin(struct findings *findings, bool has_own_seeds)
 {
     const struct sim_arguments *const arguments = &findings->program->arguments;
     const struct programs *const programs = programs_of(&arguments->options);
 
-    if (programs == nullptr)
-        return;
     if (has_own_seeds && programs_have_reference(&arguments->options)) {
         findings->tested.reference = REFERENCE_DUE;
         findings->tested.costly = arguments->for_ns != 0 ? costly_of(arguments) : 0;
-    } else { /* Nothing says whether the programs have changed. */
-        evidence_clear(&findings->list.evidence);
+    } else {
+        const char *const limit = seeds_limit(&arguments->options);
+        if (limit != nullptr)
+            item_add(evidence_of(findings), (struct evidence_item){.kind = EVIDENCE_LIMIT}, limit,
+                     SIZE_MAX);
+    }
+    if (programs == nullptr) {
+        item_add(evidence_of(findings), (struct evidence_item){EVIDENCE_PROBE, .done = 1},
+                 EVIDENCE_MEASURED, SIZE_MAX);
+        probes_note(findings, nullptr);
+        return;
     }
     for (uint32_t i = 0; i < programs->cluster.action_count; i++) {
         if (action_counts(programs, &programs->cluster.actions[i]))
@@ -179,17 +245,25 @@ static void operations_take(struct evidence *evidence, const struct programs *pr
                  error != nullptr ? (size_t)(error - seen->name) : SIZE_MAX);
 }
 
+/* A farm has no reference run, so it leaves the evidence of a search with one as it is. */
 void tested_run_take(struct findings *findings, const struct run_result *run, bool is_reference)
 {
-    const struct programs *const programs = programs_of(&findings->program->arguments.options);
+    const struct octo_sim_options *const options = &findings->program->arguments.options;
+    const struct programs *const programs = programs_of(options);
+
+    if (!findings->tested.is_current && findings->tested.reference == REFERENCE_NONE &&
+        (findings->list.evidence.programs == 0 || !programs_have_reference(options)))
+        evidence_renew(findings, 0);
     struct evidence *const evidence = evidence_of(findings);
     const fault_set faults =
         fault_counts_set(&run->faults) & ~(FAULT_SET_TIMING | FAULT_SET_LAST | FAULT_SET(ACTION));
     const uint64_t failed =
         EVIDENCE_TRIED | (is_reference || faults == 0 ? EVIDENCE_FAILS_CALMLY : 0);
 
-    if (programs == nullptr)
+    if (programs == nullptr) {
+        probes_note(findings, run);
         return;
+    }
     for (uint32_t i = 0; i < run->observations.count; i++) {
         actions_take(evidence, programs, &run->observations.items[i], failed);
         operations_take(evidence, programs, &run->observations.items[i], failed, is_reference);
@@ -234,10 +308,7 @@ void tested_reference_take(struct findings *findings, const struct task_result *
     const bool passes = run_status(&result->run) == SIM_EXIT_OK ||
                         result->run.sim.verdict.property == OCTO_PROPERTY_NON_VACUOUS;
 
-    if (evidence->programs != result->report.proof.programs || evidence->programs == 0)
-        evidence_clear(evidence);
-    evidence->programs = result->report.proof.programs;
-    evidence_join(evidence, &findings->tested.early);
+    evidence_renew(findings, result->report.proof.programs);
     findings->tested.reference = REFERENCE_ENDED;
     if (limit != nullptr)
         item_add(evidence, (struct evidence_item){.kind = EVIDENCE_LIMIT}, limit, SIZE_MAX);
@@ -254,5 +325,5 @@ const struct gaps *tested_gaps(const struct findings *findings)
     static struct gaps gaps;
 
     evidence_gaps(&findings->list.evidence, &gaps);
-    return gaps.count > 0 || findings->list.evidence.programs != 0 ? &gaps : nullptr;
+    return &gaps;
 }

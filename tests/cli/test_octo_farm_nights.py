@@ -277,6 +277,23 @@ class Reports(Case):
         self.assertNotIn("never succeeded", self.run_it(BANK, "--scenario tiny.yaml --seeds 1..10"))
         self.assertNotIn("never succeeded", self.farm("--seeds 1..10", 0, BANK))
 
+    def gaps(self, program, words, **variables):
+        line = f"--scenario tiny.yaml --findings list --jobs 1 --json {words}"
+        return "\n".join(json.loads(self.run_it(program, line, **variables).splitlines()[-1])["not_tested"])
+
+    def test_a_list_of_linked_code_says_what_it_has_not_tested(self):
+        self.write("tiny.yaml", TINY.format(8))
+        self.assertRegex(self.gaps(OWN, "--seeds 1..2", OWN_FAULT="alone"), "(?m)^probes that the latest search never hit: .*never-at-all")
+        shutil.rmtree(self.home / "list")
+        never = "commands that never succeeded in the latest search: .*takes"
+        seed = next(seed for seed in range(1, 200) if re.search(never, self.gaps(BANK, f"--seeds {seed}..{seed}")))
+        self.farm(f"--seeds {seed}..{seed} --findings farmed", 0, BANK)
+        self.assertRegex(self.read("farmed/index.html"), never)
+        self.write("tiny.yaml", TINY.format(200))
+        gaps = self.gaps(BANK, "--seeds 201..210")
+        self.assertNotIn("never succeeded", gaps)
+        self.assertIn("faults that the scenario does not state", gaps)
+
     def test_what_an_engine_never_did(self):
         self.assertTrue(json.loads(self.run_it(ENGINE, "--seeds 1..3 --json").splitlines()[-1])["commands"]["get"])
         self.assertNotIn("never succeeded", self.run_it(ENGINE, "farm --seeds 1..3"))
@@ -292,6 +309,7 @@ class Reports(Case):
         for fault in "exit", "abort":
             self.assertIn("2 ok", self.run_it(OWN, "--scenario tiny.yaml --seeds 1..2", OWN_FAULT=fault, OWN_IN="'text'"))
             self.farm("--seeds 1..2", 0, OWN, OWN_FAULT=fault, OWN_IN="'text'")
+            self.gaps(OWN, "--seeds 1..2", OWN_FAULT=fault, OWN_IN="'text'")
 
     def test_every_example_has_min_and_farm(self):
         for program in BANK, ENGINE, *OTHERS:

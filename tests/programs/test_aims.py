@@ -218,7 +218,7 @@ class Aims(Case):
 
     def test_a_second_fault_follows_a_restart(self):
         self.cluster(["kill: on"], nodes=1)
-        self.find(lambda seed: any('aim="n1 starts"' in line for _, _, line in self.faults(seed)), 2, 6)
+        self.find(lambda seed: any('aim="the end of kill on n1"' in line for _, _, line in self.faults(seed)), 10, 11, 12, 13)
 
     def test_all_nodes_are_killed_at_once_unless_that_is_off(self):
         def most_at_once(setting):

@@ -95,6 +95,25 @@ class Untested(Findings):
         self.server(more=actions, **{"meant-to-fail": "remove, backups"})
         self.assertIn("'backups', which is no action or function", self.refusal("test.yaml"))
 
+    def test_neither_a_merge_nor_a_farm_hides_such_an_action(self):
+        def farm(folder):
+            return self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "7..7", "--findings", folder, status=4).stdout
+        for command, folder, status in ("'true'", "old", 0), ("exit 1", "new", 4):
+            self.server(mix="none", more=f"actions:\n  backup: {command}\nsteps:\n  - at 500ms run backup\n")
+            self.find("1..1", status=status, folder=folder)
+        self.tool("octo-sim", "--findings", "old", "--merge", "new", status=4)
+        self.assertIn("fail even without faults: backup", farm("farmed"))
+        self.server(more="actions:\n  backup: exit 1\n")
+        self.find("1..1", status=4)
+        self.assertRegex(farm("found"), "(?s)without faults: backup.* faults at the programs' \\d+ steps")
+
+    def test_a_list_without_a_record_does_not_claim_to_have_no_gap(self):
+        self.server()
+        self.find("1..1", status=0)
+        state = self.folder / "found/state.txt"
+        state.write_text(re.sub(r"(?m)^tested.*\n", "", state.read_text()))
+        self.assertIn("- unknown, because", self.tool("octo-sim", "--findings", "other", "--merge", "found", status=0).stdout)
+
     def test_an_operation_that_never_succeeds_does_too(self):
         keys = {"functions": "add, read, remove", "invoke": """while read line; do case $line in
             *'"remove"'*) echo '{"type":"fail"}' ;; *) echo "$line" | $OCTO_FILES/workloads invoke || exit 1 ;; esac; done"""}
@@ -103,6 +122,19 @@ class Untested(Findings):
         self.assertTrue(self.gap("^operations that have never succeeded, and fail even without faults: remove;"))
         self.server(**keys, **{"meant-to-fail": "remove"})
         self.find("3..4", status=0)
+
+    def test_a_search_without_step_runs_says_what_it_leaves_out(self):
+        self.server(mix="none")
+        self.find("1..1", status=0)
+        self.assertTrue(self.gap("^faults that the scenario does not state"))
+        self.server()
+        self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..1", "--findings", "farmed", status=0)
+        self.assertIn("the run without faults", (self.folder / "farmed/index.html").read_text())
+        self.scenario(mix="swarm", node="echo x >>log", time="100ms", **{"check-node": "true"})
+        self.find("1..1", status=0, folder="stored")
+        self.assertTrue(self.gap("run --sweep$"))
+        done = self.tool("octo-sim", "--findings", "tested", "--seeds", "1..1", "--", "true", status=0)
+        self.assertRegex(done.stderr, "Not tested:\n  - faults other than delays")
 
     def test_cheap_seeds_get_a_share_of_a_timed_search(self):
         self.server()

@@ -163,12 +163,13 @@ static void print_lists(FILE *out, const struct farm_store *store)
 {
     for (uint32_t i = 0; i < store->list_count; i++) {
         const struct defect_list *const list = &store->lists[i]->list;
-        if (list->count == 0 && store->list_count > 1)
+        if (list->count == 0 && store->list_count > 1 && evidence_lack(&list->evidence) == nullptr)
             continue;
         fprintf(out, "\n%s: ", store->lists[i]->folder.path);
         report_headline(list, out);
         fputc('\n', out);
         report_rows(list, out);
+        report_gaps(store->lists[i], out);
     }
 }
 
@@ -287,8 +288,9 @@ static void lists_judge(const struct farm_store *store, struct judge_search *sea
         const struct findings *const findings = store->lists[i];
         const struct defect_list *const list = &findings->list;
         search->found[FOUND_FAILURE] |= list->has_other_failure || list_gate(list, GATE_FAILS) > 0;
-        search->found[FOUND_UNDECIDED] |=
-            findings->folder.has_stray || list_gate(list, GATE_UNVERIFIED) > 0;
+        search->found[FOUND_UNDECIDED] |= findings->folder.has_stray ||
+                                          list_gate(list, GATE_UNVERIFIED) > 0 ||
+                                          evidence_lack(&list->evidence) != nullptr;
     }
 }
 

@@ -83,7 +83,7 @@ static const struct task_report *plan_ask(const struct finder *finder, enum task
         .jobs = 1};
     (void)snprintf(assignment.plan, sizeof assignment.plan, "%s", path);
     (void)task_perform(&(struct errand){&program, &finder->findings->folder,
-                                        &finder->findings->list, nullptr, &assignment},
+                                        &finder->findings->list, nullptr, &assignment, nullptr},
                        nullptr, &result);
     return &result.report;
 }

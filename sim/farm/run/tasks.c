@@ -181,13 +181,13 @@ static enum search_answer take(void *context, const struct search_run *run,
             blamed.outcome.sim.verdict = result->outcome.sim.verdict;
             blamed.has_cause = true;
             blamed.cause = result->cause;
-            *outcome = (struct loop_outcome){&result->outcome, &result->cause};
+            *outcome = (struct loop_outcome){&result->outcome, &result->cause, &blamed.kinds};
         }
         result = &blamed;
         memory_excuse(result);
     }
     if (result->ending <= FARM_UNDECIDED)
-        *outcome = (struct loop_outcome){&result->outcome, &result->cause};
+        *outcome = (struct loop_outcome){&result->outcome, &result->cause, &result->kinds};
     result->task = task->run;
     result->omission = omission;
     tasks->owner->result(tasks->owner->context, result);

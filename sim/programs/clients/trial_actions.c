@@ -5,34 +5,16 @@
  * trial only after it has failed on each of its targets. */
 #include "sim/programs/clients/clients.h"
 
-#define ATTEMPTS_LEAST 3u
-
 static const struct programs_cluster *scenario_of(const struct octo_world *world)
 {
     return &run_of(world)->programs->cluster;
 }
 
-static uint32_t actions_left(const struct octo_world *world, const struct trial *trial)
-{
-    uint32_t left = 0;
-
-    for (uint32_t i = 0; i < scenario_of(world)->action_count; i++) {
-        const struct programs_action *const action = &scenario_of(world)->actions[i];
-        if (action->effect != ACTION_CHECKS && action->request.kind != OCTO_SIM_KIND_OFF)
-            left |= 1u << i;
-    }
-    return left & ~trial->acted;
-}
-
-/* A follower comes first, because a transfer to the leader would show nothing. */
 static void attempt_begin(struct octo_world *world, struct trial *trial, uint32_t number,
                           uint32_t targets)
 {
-    const uint32_t followers = targets & ~(1u << host_leader(world));
-
     trial->action = number;
-    trial->target = trial->failures > 0 ? nodes_next(targets, trial->target)
-                                        : nodes_nth(followers != 0 ? followers : targets, 0);
+    trial->target = action_next_target(world, targets, trial->failures > 0 ? trial->target : 0);
     output_trace(world, trial->target, "try", "is the target of the action '%s'",
                  scenario_of(world)->actions[number].name);
     (void)fault_inject(world, &(struct fault){.origin = FROM_DECISION,
@@ -47,7 +29,6 @@ static void attempt_end(struct octo_world *world, struct trial *trial)
 {
     const struct action_state *const state = &run_of(world)->cluster->actions[trial->action];
     const char *const name = scenario_of(world)->actions[trial->action].name;
-    const uint32_t targets = action_targets(world, trial->action, 0, true);
 
     trial->acting = false;
     if (state->successes > 0) {
@@ -59,7 +40,7 @@ static void attempt_end(struct octo_world *world, struct trial *trial)
     output_trace(world, 0, "try", "the action '%s' fails: %s", name, state->failure);
     if (programs_may_fail(run_of(world)->programs, name))
         trial->acted |= 1u << trial->action;
-    else if (++trial->failures >= octo_max_u64(host_count(targets), ATTEMPTS_LEAST) || targets == 0)
+    else if (action_is_hopeless(world, trial->action, ++trial->failures))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     "the action '%s' fails without any fault; %s; repair it, or remove it from "
                     "'actions'",
@@ -83,7 +64,7 @@ bool trial_actions_look(struct octo_world *world, struct trial *trial)
         trial->since = world->now;
     if (trial->acting && !actions_run(world))
         attempt_end(world, trial);
-    const uint32_t left = actions_left(world, trial);
+    const uint32_t left = actions_to_try(world) & ~trial->acted;
     if ((left | trial->acted) != 0 &&
         world->now <= trial->since + programs_value(world, PROGRAMS_SETTLE))
         return false;

@@ -111,6 +111,35 @@ uint32_t action_targets(const struct octo_world *world, uint32_t number, uint32_
     return fitting & (nodes != 0 ? nodes : usual_targets(world, action));
 }
 
+uint32_t actions_to_try(const struct octo_world *world)
+{
+    uint32_t all = 0;
+
+    for (uint32_t i = 0; i < action_count(world); i++)
+        all |= (uint32_t)(action_of(world, i)->effect != ACTION_CHECKS &&
+                          action_of(world, i)->request.kind != OCTO_SIM_KIND_OFF)
+               << i;
+    return all;
+}
+
+/* A follower comes first, because a transfer to the leader would show nothing. */
+octo_node_id action_next_target(const struct octo_world *world, uint32_t targets,
+                                octo_node_id failed)
+{
+    const uint32_t followers = targets & ~(1u << host_leader(world));
+
+    return failed != 0 ? nodes_next(targets, failed)
+                       : nodes_nth(followers != 0 ? followers : targets, 0);
+}
+
+bool action_is_hopeless(const struct octo_world *world, uint32_t number, uint32_t failures)
+{
+    constexpr uint32_t ATTEMPTS_LEAST = 3;
+    const uint32_t targets = host_count(action_targets(world, number, 0, true));
+
+    return targets == 0 || failures >= octo_max_u64(targets, ATTEMPTS_LEAST);
+}
+
 /* ---- Running --------------------------------------------------------------------------------- */
 
 /* The caller frees the text. */

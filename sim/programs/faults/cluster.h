@@ -94,6 +94,13 @@ void cluster_result(const struct octo_world *world, struct octo_sim_result *resu
  * now. With `budgeted`, it heeds `stop-budget`, and waits for all other actions. */
 uint32_t action_targets(const struct octo_world *world, uint32_t number, uint32_t nodes,
                         bool budgeted);
+/* --try and the reference run try each action of actions_to_try, which has bit n for action n. One
+ * may suit only some nodes. So action_next_target returns the target after the one on which it has
+ * `failed`, or with 0 the first, and action_is_hopeless says whether it has failed on all. */
+uint32_t actions_to_try(const struct octo_world *world);
+octo_node_id action_next_target(const struct octo_world *world, uint32_t targets,
+                                octo_node_id failed);
+bool action_is_hopeless(const struct octo_world *world, uint32_t number, uint32_t failures);
 void action_begin(struct octo_world *world, uint32_t number, octo_node_id target);
 /* action_exited returns whether the command has ended, which action_ended then handles. */
 bool action_exited(struct octo_world *world, const struct linux_exit *exit);

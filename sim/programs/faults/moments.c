@@ -28,14 +28,7 @@
 #define NAME_TRIES 16u               /* A name has one of this many slots. */
 
 /* These are part of a moment's name. */
-enum moment_kind {
-    MOMENT_LOG = 1,
-    MOMENT_FILE,
-    MOMENT_CONNECTION,
-    MOMENT_RESTART,
-    MOMENT_DISK = 6,
-    MOMENT_ERROR
-};
+enum moment_kind { MOMENT_LOG = 1, MOMENT_FILE, MOMENT_CONNECTION, MOMENT_DISK = 6, MOMENT_ERROR };
 
 static bool is_digit(char c)
 {
@@ -113,7 +106,6 @@ static uint32_t chance_of(struct policies *policies, const struct octo_world *wo
            node->burst;
 }
 
-/* After a start, the delay spans a recovery. */
 static struct intent intent_after(const struct octo_world *world, const struct node_event *event,
                                   uint64_t bits)
 {
@@ -121,10 +113,7 @@ static struct intent intent_after(const struct octo_world *world, const struct n
     struct intent intent = {
         .at_ns = world->now, .bits = bits, .node = event->node, .peer = event->peer};
 
-    if (event->kind == EVENT_START)
-        intent.at_ns += time_scaled(offset, OCTO_MS, 2 * OCTO_SECOND);
-    else
-        intent.at_ns += time_soon(world, offset, event->kind == EVENT_CONNECTION ? 100 * US : 0);
+    intent.at_ns += time_soon(world, offset, event->kind == EVENT_CONNECTION ? 100 * US : 0);
     event_describe(event, intent.aim);
     return intent;
 }
@@ -185,8 +174,6 @@ void moments_listen(struct policies *policies, const struct octo_world *world,
         moment_reached(policies, world, event, MOMENT_FILE, text_name(strrchr(event->text, '/')));
     else if (event->kind == EVENT_CONNECTION)
         moment_reached(policies, world, event, MOMENT_CONNECTION, octo_mix(event->port));
-    else if (event->kind == EVENT_START && world->hosts[event->node].incarnation > 1)
-        moment_reached(policies, world, event, MOMENT_RESTART, 0);
     else if (event->kind == EVENT_OPERATION)
         success_follow(policies, world, event->node);
 }

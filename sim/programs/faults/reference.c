@@ -1,7 +1,6 @@
 /* This leads the reference run through its stages (reference.h). */
 #include "sim/programs/faults/faults.h"
 
-constexpr uint32_t ATTEMPTS_LEAST = 3;              /* of an action that fails */
 constexpr octo_time_ns TARGET_NS = 5 * OCTO_SECOND; /* An action waits so long for a target. */
 constexpr octo_time_ns LOOK_DELAY_NS = 1000;
 
@@ -52,41 +51,24 @@ bool reference_may_stop(const struct octo_world *world, octo_node_id id, enum oc
 
 /* ---- Actions --------------------------------------------------------------------------------- */
 
-static uint32_t actions_all(const struct programs_cluster *cluster)
-{
-    uint32_t all = 0;
-
-    for (uint32_t i = 0; i < cluster->action_count; i++)
-        all |= (uint32_t)(cluster->actions[i].effect != ACTION_CHECKS &&
-                          cluster->actions[i].request.kind != OCTO_SIM_KIND_OFF)
-               << i;
-    return all;
-}
-
-/* An action may suit only some nodes, so it is tried on each. */
 static void attempt_judge(const struct octo_world *world, struct reference *own)
 {
     const struct programs_run *const run = run_of(world);
-    const uint32_t targets = host_count(action_targets(world, own->action, 0, true));
 
     if (run->cluster->actions[own->action].successes > own->successes ||
-        own->attempts >= octo_max_u64(targets, ATTEMPTS_LEAST) || targets == 0 ||
+        action_is_hopeless(world, own->action, own->attempts) ||
         programs_may_fail(run->programs, run->programs->cluster.actions[own->action].name)) {
         own->actions &= ~(1u << own->action);
         own->attempts = 0;
     }
 }
 
-/* A follower comes first, because a transfer to the leader would show nothing. */
 static void attempt_begin(struct octo_world *world, struct reference *own, uint32_t number,
                           uint32_t targets)
 {
-    const uint32_t followers = targets & ~(1u << host_leader(world));
-
     own->action = number;
     own->successes = run_of(world)->cluster->actions[number].successes;
-    own->target = own->attempts++ > 0 ? nodes_next(targets, own->target)
-                                      : nodes_nth(followers != 0 ? followers : targets, 0);
+    own->target = action_next_target(world, targets, own->attempts++ > 0 ? own->target : 0);
     (void)fault_inject(world, &(struct fault){.origin = FROM_POLICY,
                                               .action = OCTO_SIM_RUN,
                                               .kind = OCTO_FAULT_COUNT,
@@ -194,7 +176,7 @@ static void look(struct octo_world *world, struct reference *own)
         if (world->now + REFERENCE_OVERTIME_NS < world->swarm.faults_end_ns)
             return;
         own->stage = REFERENCE_ACTS;
-        own->actions = actions_all(&run_of(world)->programs->cluster);
+        own->actions = actions_to_try(world);
         own->nodes = ~1u;
     } else if (is_busy(world, own)) {
         own->since = world->now;
