@@ -1,4 +1,6 @@
-const { promisify } = require("util");
+const util = require("util");
+const { promisify } = util;
+Object.assign(util, { isDate: util.types.isDate, isRegExp: util.types.isRegExp }); // NeDB needs them, and Node.js 23 has removed them.
 const Datastore = require("nedb");
 
 const call = (object, method, ...rest) => promisify(object[method]).call(object, ...rest);
