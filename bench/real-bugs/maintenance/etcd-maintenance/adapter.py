@@ -1,8 +1,8 @@
 """A set in etcd: each element is a key."""
-import json
 import sys
 
-from gateway import Connection, Refused, encoded
+from answers import Operation, serve
+from gateway import Connection, encoded
 
 connections: dict[str, Connection] = {}
 
@@ -25,13 +25,11 @@ def perform(server: Connection, function: str, key: str) -> list[int] | None:
     return sorted(int(name) for name, _ in pairs)
 
 
-for op in map(json.loads, sys.stdin):
-    try:
-        connection = connections.pop(op["node"], None) or Connection(op["node"])
-        answer = {"type": "ok", "value": perform(connection, op["f"], str(op["value"]))}
-        connections[op["node"]] = connection  # A request that fails drops its connection.
-    except Refused as refusal:
-        answer = {"type": "fail", "error": str(refusal)}
-    except Exception as failure:  # noqa: BLE001
-        answer = {"type": "info", "error": repr(failure)}
-    print(json.dumps(answer), flush=True)
+def answer(op: Operation) -> list[int] | None:
+    connection = connections.pop(op["node"], None) or Connection(op["node"])
+    result = perform(connection, op["f"], str(op["value"]))
+    connections[op["node"]] = connection  # A request that fails drops its connection.
+    return result
+
+
+serve(answer)

@@ -9,7 +9,8 @@ import tempfile
 import time
 from typing import NoReturn
 
-from gateway import Connection, Refused
+from answers import Refused
+from gateway import Connection
 
 TIMEOUT_SECONDS = 5  # as in etcdctl
 PROGRAMS = f"{os.environ['OCTO_FILES']}/bin"

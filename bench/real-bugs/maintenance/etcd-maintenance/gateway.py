@@ -4,11 +4,7 @@ import http.client
 import json
 from typing import Any
 
-TIMEOUT_SECONDS = 2
-
-
-class Refused(Exception):
-    """The request had no effect."""
+from answers import TIMEOUT_SECONDS, Refused
 
 
 def encoded(text: str) -> str:

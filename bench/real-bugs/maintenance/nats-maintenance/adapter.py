@@ -1,9 +1,7 @@
 """Publishes and reads the messages of the stream."""
-import json
-import sys
-
 import stream
-from protocol import ApiError, Connection, Refused
+from answers import Operation, Refused, serve
+from protocol import ApiError, Connection
 
 connections: dict[str, Connection] = {}
 
@@ -30,13 +28,11 @@ def perform(server: Connection, function: str, element: int) -> list[int] | None
     return None
 
 
-for op in map(json.loads, sys.stdin):
-    try:
-        connection = connections.pop(op["node"], None) or Connection(op["node"])
-        answer = {"type": "ok", "value": perform(connection, op["f"], op["value"])}
-        connections[op["node"]] = connection  # A request that fails drops its connection.
-    except Refused as refusal:
-        answer = {"type": "fail", "error": str(refusal)}
-    except Exception as failure:  # noqa: BLE001
-        answer = {"type": "info", "error": repr(failure)}
-    print(json.dumps(answer), flush=True)
+def answer(op: Operation) -> list[int] | None:
+    connection = connections.pop(op["node"], None) or Connection(op["node"])
+    result = perform(connection, op["f"], op["value"])
+    connections[op["node"]] = connection  # A request that fails drops its connection.
+    return result
+
+
+serve(answer)

@@ -8,7 +8,8 @@ import time
 from typing import Any
 
 import stream
-from protocol import ApiError, Connection, Refused
+from answers import Refused
+from protocol import ApiError, Connection
 
 TIMEOUT_SECONDS = 5  # as in the command `nats`
 CHUNK_BYTES = 4096

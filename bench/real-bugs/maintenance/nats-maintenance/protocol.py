@@ -4,11 +4,7 @@ import os
 import socket
 from typing import Any, NamedTuple
 
-TIMEOUT_SECONDS = 2
-
-
-class Refused(Exception):
-    """The request had no effect."""
+from answers import TIMEOUT_SECONDS, Refused
 
 
 class ApiError(Exception):

@@ -1,0 +1,1 @@
+../../servers/driver/answers.py
