@@ -287,7 +287,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	with an internal error of the simulator and no other run failed.
 
 *4*
-	More checks were undecided than the scenario allows.
+	More checks were undecided than the scenario allows, or a list has an unverified
+	defect, or an action or operation that never succeeds, even without faults.
 
 # EXAMPLES
 
